@@ -56,60 +56,16 @@ const read = (file: string): string => readFileSync(file, 'utf8');
 const missing = (paths: readonly string[]): string[] =>
   brokenLinks('README.md', paths.map((path) => `[text](${path})`).join(' '));
 
-/** Released messages and alerts name these pages, so each forwards to its successor. */
-const FORWARDING = [
-  'capacity',
-  'clouds',
-  'database',
-  'hand-over',
-  'ledger',
-  'operations',
-  'placement',
-  'session-handoff',
-].map((name) => `docs/${name}.md`);
-const RELEASED_ALERTS = [
-  'TargetDown',
-  'ReconcileFailing',
-  'AppFailing',
-  'InstancesMissing',
-  'HighErrorRate',
-  'SessionsLost',
-  'DatabaseDown',
-  'DatabaseFailover',
-  'ReplicaBehind',
-  'DatabaseDiverged',
-  'DatabaseComparisonFailing',
-  'DatabaseDiskFilling',
-  'LedgerStalled',
-  'BackupStale',
-];
 const INDEX = 'docs/README.md';
 /** The decision records have an index of their own. */
-const PAGES = globSync('docs/**/*.md', { exclude: [INDEX, ...FORWARDING, 'docs/internals/decisions/*'] });
+const PAGES = globSync('docs/**/*.md', { exclude: [INDEX, 'docs/internals/decisions/*'] });
 
-test('the links in released messages and alerts still resolve', () => {
-  const runbooks = RELEASED_ALERTS.map((alert) => `docs/operations.md#holdfast${alert.toLowerCase()}`);
-  assert.deepEqual(
-    missing([
-      ...FORWARDING,
-      ...runbooks,
-      'docs/reference/holdfast-yaml.md',
-      'docs/kubernetes/clouds.md#zones',
-    ]),
-    [],
-  );
-});
-
-test('the code and the charts name only pages that exist, and none that only forwards', () => {
+test('the code and the charts name only pages that exist', () => {
   const named = globSync(['src/**/*.{ts,tsx}', 'charts/**/*.{yaml,json,tpl,txt}'], {
     exclude: ['**/*.test.ts'],
   }).flatMap((file) => read(file).match(/(?<!\/)docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
   assert.ok(named.length > 0);
   assert.deepEqual(missing(named), []);
-  assert.deepEqual(
-    named.filter((link) => FORWARDING.some((page) => link.startsWith(page))),
-    [],
-  );
 });
 
 test('the index lists every page', () => {

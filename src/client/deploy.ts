@@ -12,7 +12,7 @@ import type { Images } from '../platform/kubernetes/objects/container-settings.t
 import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
 import type { Target } from './app-client.ts';
 import type { AppRef } from './kubernetes/app-access.ts';
-import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
+import { refuseTooOld, warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
 import { connectCluster, type Cluster } from './kubernetes/connection.ts';
 import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
 import { asExistingCopy, asNewCopy } from './kubernetes/deploy/as-copy.ts';
@@ -74,6 +74,7 @@ async function planDeploy(target: Target, request: DeployRequest): Promise<Deplo
   const { registry, wait, restore } = request;
   const cluster = await connectCluster(target);
   const file = await loadForCluster(target, cluster, restore);
+  await refuseTooOld(cluster.client, { namespace: cluster.namespace, name: file.app.name });
   for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
   if (restore === undefined) await checkSecrets(cluster, file.app, target, wait !== false);
   const migrations = await migrationsForImage(file);

@@ -30,10 +30,9 @@ async function runAgent(context: DaemonContext): Promise<number> {
   const { membership, accountsFolder } = settings;
   const certificate = async (): Promise<string | undefined> =>
     membership !== undefined || settings.isArchived ? groupCertificate(accountsFolder) : undefined;
-  const about = { log, signal: over.signal, hasCertificate: (await certificate()) !== undefined };
   const agent = new DatabaseAgent({
     settings,
-    coordination: membership && (await coordinationOf(membership, context, about)),
+    coordination: membership && (await coordinationOf(membership, context, log, over.signal)),
     searchPath: context.env['PATH'] ?? '',
     log,
     output: (text) => void context.stdout.write(text),
@@ -62,24 +61,15 @@ async function runAgent(context: DaemonContext): Promise<number> {
   }
 }
 
-interface AboutAgent {
-  readonly log: Log;
-  readonly signal: AbortSignal;
-  readonly hasCertificate: boolean;
-}
-
 async function coordinationOf(
   { self, lease }: Membership,
   { env }: DaemonContext,
-  { log, signal, hasCertificate }: AboutAgent,
+  log: Log,
+  signal: AbortSignal,
 ): Promise<Coordination> {
   if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
   const { podLease } = await import('../platform/kubernetes/database/pod-lease.ts');
   const store = await podLease(lease.configMap, { env, log, signal });
-  void store.announce({ id: self, address: lease.address, hasCertificate }, signal);
-  return {
-    store,
-    addressOf: (id) => (id === self ? lease.address : store.addressOf(id)),
-    lacksCertificate: (id) => store.lacksCertificate(id),
-  };
+  void store.announce({ id: self, address: lease.address }, signal);
+  return { store, addressOf: (id) => (id === self ? lease.address : store.addressOf(id)) };
 }

@@ -44,14 +44,9 @@ export interface DatabaseAccounts {
   readonly members?: MemberAccounts;
 }
 
-/** A replication account. It requires the members' shared certificate, unless its member was started without one. */
-export interface ReplicaAccount extends Account {
-  readonly hasCertificate?: boolean;
-}
-
 export interface MemberAccounts {
   /** One account per member, with which it replicates from the others. */
-  readonly replicas: readonly ReplicaAccount[];
+  readonly replicas: readonly Account[];
   /** Writes heartbeat rows, which have a database of their own. */
   readonly heartbeat: Account;
 }
@@ -190,7 +185,9 @@ const memberStatements = [
 ];
 
 /** An account with its privileges. */
-interface AccountGrant extends ReplicaAccount {
+interface AccountGrant extends Account {
+  /** It logs in only with the members' shared certificate. */
+  readonly needsCertificate?: boolean;
   readonly rights: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
@@ -221,7 +218,7 @@ function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHos
   // semi-synchronous acknowledgement can take and hold all the others.
   const reads = ['REPLICATION SLAVE, CONNECTION ADMIN ON *.*'];
   return [
-    ...replicas.map((login) => ({ ...login, rights: reads, options: '', hosts })),
+    ...replicas.map((login) => ({ ...login, rights: reads, options: '', hosts, needsCertificate: true })),
     { ...heartbeat, rights, options: '', hosts: localHosts },
   ];
 }
@@ -235,10 +232,10 @@ function makeAccount(grant: AccountGrant): string[] {
   ]);
 }
 
-function identified({ password, also = [], hasCertificate }: AccountGrant): string {
+function identified({ password, also = [], needsCertificate }: AccountGrant): string {
   const ways = [password, ...also].map((one) => `mysql_native_password USING '${passwordHash(one)}'`);
   const login = `IDENTIFIED VIA ${ways.join(' OR ')}`;
-  return hasCertificate === undefined ? login : `${login} REQUIRE ${hasCertificate ? 'X509' : 'NONE'}`;
+  return needsCertificate === true ? `${login} REQUIRE X509` : login;
 }
 
 function namesOf({ user, hosts }: AccountGrant): string[] {

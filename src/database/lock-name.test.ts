@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formerLockName, lockName } from './lock-name.ts';
+import { lockName } from './lock-name.ts';
 
 test('databases whose long names share a prefix have separate locks with valid names', () => {
   const [first, second] = [`${'customer_'.repeat(6)}1`, `${'customer_'.repeat(6)}2`];
-  assert.equal(formerLockName(first), formerLockName(second));
   assert.notEqual(lockName(first), lockName(second));
   assert.equal(lockName(first).length, 64);
 });
 
-test('the lock of a short name is the one that older releases take', () => {
+test('the lock of a short name has the whole name', () => {
   assert.equal(lockName('shop'), 'holdfast_migration.shop');
-  assert.equal(lockName('shop'), formerLockName('shop'));
 });

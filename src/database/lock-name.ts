@@ -7,17 +7,8 @@ const hashLength = 32;
 
 /** Returns the lock name for `database`. A long name is truncated and ends with a hash. */
 export function lockName(database: string): string {
-  const name = fullName(database);
+  const name = `holdfast_migration.${database}`;
   if (name.length <= longestName) return name;
   const hash = sha256(database).slice(0, hashLength);
   return `${name.slice(0, longestName - hashLength)}${hash}`;
-}
-
-/** Returns the lock name that older releases use. They only truncate a long name, so databases can share it. */
-export function formerLockName(database: string): string {
-  return fullName(database).slice(0, longestName);
-}
-
-function fullName(database: string): string {
-  return `holdfast_migration.${database}`;
 }

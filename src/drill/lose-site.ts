@@ -28,21 +28,21 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
   ];
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
   const { comparison, rehearsal } = await siteRequest(access, { kind: 'rehearse' }, target, progress);
-  if (comparison === undefined)
-    throw new OperationError('the backup process is of an older Holdfast, so upgrade this site first');
+  if (comparison === undefined || rehearsal === undefined)
+    throw new OperationError('the backup process returned no result of the rehearsal');
   const { rows, differences } = comparison;
   const wrong = [
     ...(status.state === 'ready' ? [] : [status.problem ?? 'this site is not up to date yet']),
     ...blockers,
     ...differences,
-    ...(rehearsal?.problems ?? []),
+    ...rehearsal.problems,
   ];
   return {
     name: LOSE_SITE_DRILL.name,
     passed: wrong.length === 0,
     found: [
       `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
-      ...(rehearsal ? [describeRehearsal(rehearsal)] : []),
+      describeRehearsal(rehearsal),
       ...(status.site ? [forcedLoss(status.site)] : []),
       ...caveatsOf(access.app, secrets, false),
     ],

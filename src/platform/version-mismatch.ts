@@ -1,17 +1,29 @@
 /** Detects and describes version differences between the CLI, the controller and the charts. Pure. */
 import type { Build } from '../base/own-build.ts';
 
-/** The releases before 0.3.0 don't report a version, and their charts and images are all tagged 0.1.0. */
+/** The releases before 0.3.0 don't report a version. */
 export const UNREPORTED = '0.1.0 or 0.2.0';
+
+/** The oldest release whose running processes this one works with. Stored data of any release opens. */
+const OLDEST_RUNNING = '0.4.0';
+
+/** What to do about an older one on a machine. */
+export const UPGRADE_STEP = `run holdfast up with Holdfast ${OLDEST_RUNNING} first, or holdfast down with the version that started the application`;
+
+function isTooOld(version: string): boolean {
+  return version === UNREPORTED || compareVersions(version, OLDEST_RUNNING) < 0;
+}
 
 export interface VersionMismatch {
   /** A sentence that names each component and its version. */
   readonly found: string;
   readonly remedy: string;
+  /** The controller cannot be upgraded in place by this version. */
+  readonly isTooOld: boolean;
 }
 
 export interface ControllerMismatch extends VersionMismatch {
-  /** `up` replaces every controller that is not newer. */
+  /** `up` replaces every controller that is neither newer nor too old. */
   readonly isNewer: boolean;
 }
 
@@ -28,13 +40,12 @@ export function controllerMismatch(
     controller?.version === cli.version ? `${version} (code ${code})` : version;
   const theirs = controller === undefined ? UNREPORTED : name(controller);
   const isNewer = controller !== undefined && compareVersions(controller.version, cli.version) > 0;
-  return {
-    found: `the running controller is Holdfast ${theirs}, and this CLI is ${name(cli)}`,
-    remedy: isNewer
-      ? `install Holdfast ${theirs}`
-      : 'holdfast up replaces the controller on this machine and keeps every session',
-    isNewer,
-  };
+  const found = `the running controller is Holdfast ${theirs}, and this CLI is ${name(cli)}`;
+  if (isNewer) return { found, remedy: `install Holdfast ${theirs}`, isNewer, isTooOld: false };
+  if (isTooOld(controller?.version ?? UNREPORTED))
+    return { found, remedy: UPGRADE_STEP, isNewer, isTooOld: true };
+  const remedy = 'holdfast up replaces the controller on this machine and keeps every session';
+  return { found, remedy, isNewer, isTooOld: false };
 }
 
 /** A component is absent when its version cannot be determined. */
@@ -54,6 +65,11 @@ export function describeVersions({ cli, controller, chart, appChart }: ClusterVe
 
 export function clusterMismatch(versions: ClusterVersions): VersionMismatch | undefined {
   const { cli, controller, chart, appChart } = versions;
+  const found = `versions of Holdfast differ: ${describeVersions(versions)}`;
+  if (controller !== undefined && isTooOld(controller)) {
+    const remedy = `upgrade the controller to ${OLDEST_RUNNING} first, with holdfast deploy --registry or helm upgrade of that version, and wait until every App is ready`;
+    return { found, remedy, isTooOld: true };
+  }
   const known = [cli, controller, chart, appChart].filter((version) => version !== undefined);
   const newest = known.toSorted(compareVersions).at(-1) ?? cli;
   const isBehind = (version = newest): boolean => compareVersions(version, newest) < 0;
@@ -65,10 +81,7 @@ export function clusterMismatch(versions: ClusterVersions): VersionMismatch | un
     ...(isBehind(appChart) ? [`helm upgrade the application to the chart app ${newest}`] : []),
   ];
   if (steps.length === 0) return undefined;
-  return {
-    found: `versions of Holdfast differ: ${describeVersions(versions)}`,
-    remedy: steps.join(', and '),
-  };
+  return { found, remedy: steps.join(', and '), isTooOld: false };
 }
 
 /**

@@ -33,13 +33,11 @@ async function restart(
   database.start(id, accounts === undefined ? {} : { accounts });
 }
 
-/** @returns a folder with the same accounts and another certificate, or none */
-async function accountsWith(database: ReplicatedDatabase, certificate: string | undefined): Promise<string> {
+/** @returns a folder with the same accounts and another certificate */
+async function accountsWith(database: ReplicatedDatabase, certificate: string): Promise<string> {
   const folder = await mkdtemp(join(database.folder, 'accounts-'));
   await cp(join(database.folder, 'accounts'), folder, { recursive: true });
-  const file = join(folder, GROUP_CERTIFICATE);
-  if (certificate === undefined) await rm(file);
-  else await writeFile(file, certificate);
+  await writeFile(join(folder, GROUP_CERTIFICATE), certificate);
   return folder;
 }
 
@@ -66,24 +64,19 @@ async function gets(database: ReplicatedDatabase, id: string, text: string): Pro
   );
 }
 
-test('no data or password is sent in clear once all servers have the certificate, and another certificate gets nothing', async () => {
+test('no data or password is sent in clear, and another certificate gets nothing', async () => {
   using network = new Wiretap();
   const reach = (port: number): Promise<number> => network.reach(port);
   await using database = await ReplicatedDatabase.create(2, { reachedAt: reach, agentReachedAt: reach });
-  // This simulates a member of an older release.
-  database.start('db-1', { accounts: await accountsWith(database, undefined) });
-  // Otherwise it would wait until db-2 has confirmed that the database is new.
-  await database.want('db-1');
-  await write(database, 'db-1', 'was in the clear');
+  database.start('db-1');
   database.start('db-2');
   const { epoch } = await database.healthy();
-  await gets(database, 'db-2', 'was in the clear');
-  assert.ok(network.hasHeard('was in the clear'), 'what is not encrypted is heard');
+  await write(database, 'db-1', 'was written first');
+  await gets(database, 'db-2', 'was written first');
 
   await restart(database, 'db-1');
   await database.changed(epoch);
   await database.healthy();
-  network.forget();
   await write(database, 'db-2', 'was read');
   await gets(database, 'db-1', 'was read');
   await restart(database, 'db-1', { isNew: true });
@@ -93,7 +86,7 @@ test('no data or password is sent in clear once all servers have the certificate
     async () => network.hasHeard('mysql_native_password'),
   );
   await database.complete();
-  for (const text of ['was in the clear', 'was read', 'password of', '"role":'])
+  for (const text of ['was written first', 'was read', 'password of', '"role":'])
     assert.equal(network.hasHeard(text), false, text);
 
   const replica = connectionOptions(database.url('db-2', 'holdfast-replica-db-1'));

@@ -23,11 +23,6 @@ export class Wiretap implements Disposable {
     return Buffer.concat(this.#heard).includes(text);
   }
 
-  /** Discards the traffic recorded so far. */
-  forget(): void {
-    this.#heard.length = 0;
-  }
-
   #pass(from: Socket, to: Socket): void {
     from.on('data', (data) => this.#heard.push(data));
     from.on('error', () => undefined);

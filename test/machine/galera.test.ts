@@ -12,6 +12,7 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
+import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { assertOrderAndTime } from '../database/order-and-time.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -55,7 +56,7 @@ function writerOf({ database }: Status): string | undefined {
 
 /** Kills the server, unless it has already exited. */
 function kill(app: AppFolder, id: string): void {
-  const text = readFileSync(join(app.state.database, `${id}.identity`), 'utf8');
+  const text = readFileSync(identityFile(app.state, id), 'utf8');
   const identity = JSON.parse(text) as ProcessIdentity;
   if (isAlive(identity)) process.kill(identity.pid, 'SIGKILL');
 }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { assertOrderAndTime } from '../database/order-and-time.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -71,7 +72,7 @@ test('one server becomes three with its data, a failover keeps every write, and 
     /replica, [\d.:]+, 0-1-\d+, \d+ s behind/.test((await app.run(['status'])).stdout),
   );
 
-  const identity = join(app.state.database, 'database.identity');
+  const identity = identityFile(app.state, 'database');
   process.kill((JSON.parse(readFileSync(identity, 'utf8')) as { pid: number }).pid, 'SIGKILL');
   await eventually('another server is the primary', async () => {
     const primary = primaryOf(await app.status());

@@ -1,28 +1,17 @@
-/** This version adopts the running processes and stored state of earlier releases. */
+/** This version adopts the running processes of the previous release, and refuses older ones. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { controllerBuild } from '../../src/client/machine/control-client.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
 import { environmentOf } from '../../src/platform/machine/state/lock-holder.ts';
 import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
-import { version } from '../../src/base/own-build.ts';
 import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
-import { checkOut, copyOfProgram, RELEASED, UNSTAMPED, UNVERSIONED } from '../support/released.ts';
+import { checkOut, copyOfProgram, PREVIOUS } from '../support/released.ts';
 import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { callAll, connectToDatabase } from './support.ts';
-import { think } from '../support/think.ts';
-
-/** The last commit whose database servers communicated unencrypted. */
-const UNENCRYPTED = '8d9cc8c';
 
 const file = `name: app
 services:
@@ -47,9 +36,9 @@ function runWith(program: string, app: AppFolder, args: readonly string[]): void
   });
 }
 
-test('an application started by the first release keeps running, and this version manages it from then on', async (t) => {
-  await using released = await checkOut(RELEASED);
-  if (released === undefined) return t.skip(`this clone lacks the commit ${RELEASED}: git fetch --unshallow`);
+test('an application started by the previous release keeps running, and this version manages it from then on', async (t) => {
+  await using released = await checkOut(PREVIOUS);
+  if (released === undefined) return t.skip(`this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
   await using app = await AppFolder.create(file);
   runWith(released.program, app, ['up', '--detach']);
   const port = await app.routerPort();
@@ -59,7 +48,7 @@ test('an application started by the first release keeps running, and this versio
   const before = app.pids();
   assert.deepEqual(Object.keys(before).toSorted(), ['counter-1', 'counter-2', 'database', 'router']);
   await addEntry(app, 1);
-  const mismatch = `controller is Holdfast 0.1.0 or 0.2.0, and this CLI is ${version()}`;
+  const mismatch = 'the running controller is Holdfast 0.4.0';
   assert.ok((await app.must('status')).stderr.includes(mismatch));
 
   await app.edit('env: {', 'env: { KEY: { file: missing.txt },');
@@ -102,29 +91,26 @@ test('an application started by the first release keeps running, and this versio
   await app.requireEnded();
 });
 
-soak('servers that replicate without a certificate get one while they run, and lose no write', async (t) => {
-  await using released = await checkOut(UNENCRYPTED);
-  if (released === undefined)
-    return t.skip(`this clone lacks the commit ${UNENCRYPTED}: git fetch --unshallow`);
-  await using app = await AppFolder.create(
-    file.replace('topology: single, memory: 16Mi', 'topology: replication, memory: 32Mi'),
-  );
-  runWith(released.program, app, ['up', '--detach']);
-  const isWell = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  const noted = ['database', 'database-2', 'database-3'].map((id) =>
-    join(app.state.database, `${id}.identity`),
-  );
-  // There is a standby before the third server has its copy of the data.
-  await eventually('all servers have started', async () => noted.every(existsSync) && (await isWell()));
-  assert.ok(!noted.some(speaksEncrypted));
-  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+test('a running application from before 0.4.0 is refused with the step to take, and starts once it is stopped', async () => {
+  await using old = await copyOfProgram();
+  await old.change({ version: '0.3.0' });
+  await using app = await AppFolder.create(file.replace(/^database.*/m, ''), {
+    env: { UPGRADE_GREETING: 'hello' },
+  });
+  runWith(old.program, app, ['up', '--detach']);
+  const before = app.pids();
 
-  const over = new AbortController();
-  const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
+  const { code, stderr } = await app.run(['up', '--detach']);
+  assert.equal(code, 2);
+  assert.match(
+    stderr,
+    /is Holdfast 0\.3\.0.*cannot upgrade it in place: run holdfast up with Holdfast 0\.4\.0 first/,
+  );
+  assert.deepEqual(app.pids(), before);
+  assert.equal((await controllerBuild(controlSocket(app.state)))?.version, '0.3.0');
+
+  runWith(old.program, app, ['down']);
   await app.must('up', '--detach');
-  await eventually('all have the certificate', async () => noted.every(speaksEncrypted) && (await isWell()));
-  over.abort();
-  await assertKept(app, await written);
   await app.must('down');
   await app.requireEnded();
 });
@@ -158,34 +144,6 @@ test('up replaces other code of the same version, also in the foreground, and ne
   await app.requireEnded();
 });
 
-for (const commit of [UNSTAMPED, UNVERSIONED])
-  soak(`up moves the agents and the ledger of ${commit} to this code, and loses no write`, async (t) => {
-    await using released = await checkOut(commit);
-    if (released === undefined) return t.skip(`this clone lacks the commit ${commit}: git fetch --unshallow`);
-    const several = file.replace('topology: single, memory: 16Mi', 'topology: replication, memory: 32Mi');
-    await using app = await AppFolder.create(`${several}ledger: { store: database }\n`, {
-      env: { UPGRADE_GREETING: 'hello' },
-    });
-    runWith(released.program, app, ['up', '--detach']);
-    await eventually('there is a standby', async () => (await app.run(['database', 'status'])).code === 0);
-    const instance = app.pids()['counter-1'];
-    const over = new AbortController();
-    const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-    const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
-    await app.must('up', '--detach');
-    await eventually(
-      'no old code runs',
-      () => !app.processes().some(({ command }) => command.includes(released.program)),
-    );
-    await statusWhen(app, 'all is ready', ({ state }) => state === 'ready');
-    over.abort();
-    await assertKept(app, await written);
-    assert.equal(app.pids()['counter-1'], instance);
-    await assertSameEnvironment(app, ['DATABASE_READ_URL', 'LEDGER_URL']);
-    await app.must('down');
-    await app.requireEnded();
-  });
-
 /** `run` has all that an instance has, except what names the process. @param including must be among it */
 async function assertSameEnvironment(app: AppFolder, including: readonly string[]): Promise<void> {
   const { stdout } = await app.must(
@@ -207,45 +165,6 @@ async function assertSameEnvironment(app: AppFolder, including: readonly string[
     names.filter((name) => given[name] !== instance[name]),
     [],
   );
-}
-
-async function assertKept(app: AppFolder, acknowledged: readonly number[]): Promise<void> {
-  assert.ok(acknowledged.length > 0);
-  await using connection = await connectToDatabase(app);
-  const [rows] = await connection.query<RowDataPacket[]>('SELECT n FROM entry');
-  const kept = new Set(rows.map((row) => Number(row['n'])));
-  assert.deepEqual(
-    acknowledged.filter((n) => !kept.has(n)),
-    [],
-  );
-}
-
-function speaksEncrypted(identityFile: string): boolean {
-  return (JSON.parse(readFileSync(identityFile, 'utf8')) as { isEncrypted?: boolean }).isEncrypted === true;
-}
-
-/** One entry after the other, as a client without special rights. @returns those that were acknowledged */
-async function keepWriting(url: string, signal: AbortSignal): Promise<number[]> {
-  const acknowledged: number[] = [];
-  for (let n = 1; !signal.aborted; n += 1) {
-    await write(url, n).then(
-      () => acknowledged.push(n),
-      () => delay(50),
-    );
-    await think(1);
-  }
-  return acknowledged;
-}
-
-async function write(url: string, entry: number): Promise<void> {
-  const connection = await createConnection(connectionOptions(url));
-  connection.on('error', () => undefined);
-  try {
-    await connection.query('CREATE TABLE IF NOT EXISTS entry (n INT PRIMARY KEY)');
-    await connection.query('INSERT INTO entry VALUES (?)', [entry]);
-  } finally {
-    connection.destroy();
-  }
 }
 
 /** @returns how many there are then */

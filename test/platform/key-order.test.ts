@@ -1,4 +1,4 @@
-/** Hashes must not depend on the order of keys, and must still be those that earlier releases gave their objects. No server is started. */
+/** Hashes must not depend on the order of keys, and must still be those that the previous release gave its objects. No server is started. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -12,15 +12,11 @@ import {
   type RenderContext,
 } from '../../src/platform/kubernetes/objects/application-objects.ts';
 import * as commands from '../../src/platform/kubernetes/objects/command-job.ts';
-import { NOT_CONSOLIDATED } from '../../src/platform/kubernetes/objects/container-settings.ts';
 import { serverAnnotation } from '../../src/platform/kubernetes/objects/database-members.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { appliedHash, withHashAnnotation } from '../../src/platform/kubernetes/objects/resolved-app.ts';
 import * as current from '../simulation/rendered.ts';
-import { checkOut, RELEASED, UNSTAMPED } from '../support/released.ts';
-
-/** The last commit whose hashes depended on the order of keys. */
-const ORDERED = '4f72ba5b';
+import { checkOut, PREVIOUS } from '../support/released.ts';
 
 const { ledger: _, ...PLAIN } = current.FULL;
 const term = { topologyKey: 'zone', labelSelector: { matchLabels: { b: '1', a: '2' } } };
@@ -105,33 +101,22 @@ function asDeployed(objects: readonly Manifest[]): Partial<RenderContext> {
   return { ...USER_OBJECTS, deployed };
 }
 
-for (const [commit, specs] of [
-  [RELEASED, SPECS.slice(0, 1)],
-  [UNSTAMPED, SPECS.slice(0, 2)],
-  ['a47f8cd6', SPECS.slice(0, 2)],
-  [ORDERED, SPECS],
-] as const)
-  test(`an upgrade from ${commit} replaces no instance and repeats no migration`, async (t) => {
-    await using old = await checkOut(commit, ['src', 'test/simulation', 'package.json']);
-    if (old === undefined) return t.skip('the clone lacks this commit');
-    const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
-    for (const spec of specs) {
-      const before = earlier.rendered(spec, USER_OBJECTS);
-      const after = current.rendered(spec, asDeployed(before));
-      const [was, is] = [current.podTemplates(before), current.podTemplates(after)];
-      const kept = commit === ORDERED ? [...was.keys()] : ['Deployment shop-login', 'Deployment shop-pages'];
-      for (const name of kept) {
-        const [old, now] = [was.get(name) ?? name, is.get(name)];
-        // The backup pod is replaced by every upgrade, because it runs Holdfast's image.
-        if (name !== 'Deployment shop-backup')
-          assert.deepEqual(asSent(name.startsWith('Deployment') ? now : evictable(now)), asSent(old), name);
-      }
-      assert.deepEqual(jobNames(after), jobNames(before));
-    }
-  });
+test('an upgrade from the previous release replaces no instance and repeats no migration', async (t) => {
+  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
+  if (old === undefined) return t.skip('the clone lacks this commit');
+  const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
+  for (const spec of SPECS) {
+    const before = earlier.rendered(spec, USER_OBJECTS);
+    const after = current.rendered(spec, asDeployed(before));
+    const [was, is] = [current.podTemplates(before), current.podTemplates(after)];
+    for (const name of ['Deployment shop-login', 'Deployment shop-pages'])
+      assert.deepEqual(asSent(is.get(name)), asSent(was.get(name) ?? name), name);
+    assert.deepEqual(jobNames(after), jobNames(before));
+  }
+});
 
-test(`after an upgrade from ${ORDERED}, a migration command does not run again and no service is applied again`, async (t) => {
-  await using old = await checkOut(ORDERED, ['src', 'test/simulation', 'package.json']);
+test('after that upgrade, a migration command does not run again and no service is applied again', async (t) => {
+  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
   const objects = 'src/platform/kubernetes/objects';
   const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
@@ -156,16 +141,6 @@ test(`after an upgrade from ${ORDERED}, a migration command does not run again a
     );
   }
 });
-
-/** A single server, whose image changes in an upgrade anyway, and new Jobs have gained the annotations for node autoscalers and `--unused`. */
-function evictable(template: unknown): unknown {
-  return JSON.parse(JSON.stringify(template), (key, value: unknown) => {
-    if (Array.isArray(value)) return value.filter((item) => item !== '--unused');
-    return key in NOT_CONSOLIDATED || (key === 'annotations' && JSON.stringify(value) === '{}')
-      ? undefined
-      : value;
-  });
-}
 
 function asSent(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value));

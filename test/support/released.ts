@@ -1,4 +1,4 @@
-/** Earlier versions of Holdfast, from the history of this clone. */
+/** The previous release of Holdfast, from the history of this clone, and copies of this one. */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -6,15 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { program } from './programs.ts';
-
-/** The first release. */
-export const RELEASED = 'b4f2f80';
-
-/** The last release with state version 1, and without stamps in the data. */
-export const UNSTAMPED = 'c813e8b';
-
-/** The last release whose controller reports no version. */
-export const UNVERSIONED = '54b671c';
 
 /** The latest numbered release. */
 export const PREVIOUS = '4bb1378f';

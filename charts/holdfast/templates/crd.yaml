@@ -1745,9 +1745,6 @@ spec:
                   type: integer
                   format: int64
                   description: The generation of the App that the rest of the status describes.
-                takesReleases:
-                  type: boolean
-                  description: The controller applies the spec that a Helm release has recorded.
                 controllerVersion:
                   type: string
                   description: The version of Holdfast that has written this status.

@@ -46,7 +46,7 @@ export class CommitTimes {
    * The log's own times have whole seconds and can be set by clients, so they only stand in after an outage.
    * @param serverTime what the server's clock showed when the batch was read
    */
-  of({ stamp, isIdle }: Pick<LogBatch, 'stamp' | 'isIdle'>, serverTime: number | undefined): CommitTime {
+  of({ stamp, isIdle }: Pick<LogBatch, 'stamp' | 'isIdle'>, serverTime: number): CommitTime {
     const now = this.#clock.now();
     if (now - this.completeUntil < LIMITS.prompt) return { time: this.next(now) };
     const offset = this.#offsetOf(serverTime);
@@ -56,14 +56,14 @@ export class CommitTimes {
   }
 
   /** Records that the server had nothing more at a time. */
-  complete(time: number, serverTime: number | undefined): void {
+  complete(time: number, serverTime: number): void {
     [this.completeUntil, this.#last] = [time, Math.max(this.#last, time)];
     this.#known = { time, offset: this.#offsetOf(serverTime) };
   }
 
-  #offsetOf(serverTime: number | undefined): number {
+  #offsetOf(serverTime: number): number {
     const [now, { skew }] = [this.#clock.now(), this.#clock];
-    const offset = now - (serverTime ?? now + skew);
+    const offset = now - serverTime;
     return Math.abs(offset + skew) < LIMITS.agreement ? -skew : offset;
   }
 

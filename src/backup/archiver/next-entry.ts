@@ -124,7 +124,7 @@ function untimedPeriod(items: readonly FollowedBatch[]): EntryHeader['untimed'] 
   return since === undefined || until === undefined ? undefined : [since, until];
 }
 
-/** Holdfast 0.3 counts neither in entries nor in batches, so any of those may have anything. */
+/** Entries of Holdfast 0.3 have no totals, so any of those may have an erasure. */
 function totalsOf(
   head: Entry | undefined,
   number: number,
@@ -139,8 +139,8 @@ function totalsOf(
   };
   const pause = time - (head?.time ?? time);
   return {
-    writes: items.reduce((sum, item) => sum + (item.writes ?? Number(!item.isIdle)), writes),
-    migrations: items.reduce((sum, item) => sum + (item.migrations ?? Number(!item.isIdle)), migrations),
+    writes: items.reduce((sum, item) => sum + item.writes, writes),
+    migrations: items.reduce((sum, item) => sum + item.migrations, migrations),
     downtime: downtime + (pause > MAX_INTERVAL ? pause : 0),
     erased: items.some((item) => !item.isIdle && item.erasures !== 0) ? number : erased,
     ...suspicionOf(head, number, items),

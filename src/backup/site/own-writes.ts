@@ -12,7 +12,7 @@ export async function writesAfter({ position }: Entry, server: BackupServer): Pr
     const read = await server.follow(request);
     if (read.kind === 'not-primary') throw new OperationError(`${server.id} is no longer the primary`);
     if (read.kind === 'broken') return undefined;
-    for (const batch of read.batches) writes += batch.writes ?? Number(!batch.isIdle);
+    for (const batch of read.batches) writes += batch.writes;
     if (read.isAtEnd) return writes;
     request = {
       after: read.batches.at(-1)?.position ?? request.after,

@@ -41,8 +41,8 @@ export interface Rehearsal {
   readonly files: number;
   /** Why it took a whole restore. */
   readonly restoreReason: string | undefined;
-  /** What was damaged, lost or inexact. An older backup process does not say. */
-  readonly problems?: readonly string[];
+  /** What was damaged, lost or inexact. */
+  readonly problems: readonly string[];
 }
 
 export interface SiteComparison {

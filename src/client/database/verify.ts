@@ -113,7 +113,7 @@ function verdictOf({ state, differences, problem }: ComparisonStatus): VerifyRes
 function unattended({ comparison }: DatabaseLease): OperationError {
   return new OperationError(
     comparison === null
-      ? 'the primary does not compare servers: it is not running, or runs an earlier release. See: holdfast database status'
+      ? 'the primary does not compare servers, because it is not running. See: holdfast database status'
       : 'the servers cannot be compared without a primary. See: holdfast database status',
   );
 }

@@ -36,7 +36,7 @@ const NOTHING: Omit<Status, 'name'> = {
   waiting: [],
 };
 
-/** Returns the status without the fields that only the App resource has. */
+/** Returns the status without the fields that only the App resource has. Version 0.4.0 writes `takesReleases`. */
 function reported({ status }: AppObject): Partial<Status> {
   const { observedGeneration: _, takesReleases: _takes, conditions: _conditions, ...detail } = status ?? {};
   return detail;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UNREPORTED } from '../../platform/version-mismatch.ts';
 import type { KubeObject } from '../../kube/kube-object.ts';
-import { versionsOf } from './cluster-versions.ts';
+import { refuseTooOld, versionsOf } from './cluster-versions.ts';
 
 function object(chart: string, rest: object): KubeObject {
   return {
@@ -27,12 +27,22 @@ test('the versions come from the status of the App and the labels of both charts
   });
 });
 
+test('a deploy is refused while a controller before 0.4.0 runs, also for a new App', async () => {
+  const deployBeside = (label: string): Promise<void> => {
+    const controller = { metadata: { name: 'holdfast', labels: { 'app.kubernetes.io/version': label } } };
+    const client = { get: async () => undefined, list: async () => ({ items: [controller] }) };
+    return refuseTooOld(client as never, { namespace: 'test', name: 'shop' });
+  };
+  await assert.rejects(deployBeside('0.3.0'), { name: 'UserError', message: /controller to 0\.4\.0 first/ });
+  await deployBeside('0.4.0');
+});
+
 test('a controller that reports no version is known by its tag, or else as an earlier release', () => {
   const app = object('other-1.0.0', { status: { observedGeneration: 1 } });
   assert.deepEqual(versionsOf('0.3.0', app, deployment('holdfast-0.1.0', 'registry:5000/holdfast:0.3.0')), {
     cli: '0.3.0',
     controller: '0.3.0',
-    chart: UNREPORTED,
+    chart: '0.1.0',
   });
   assert.deepEqual(versionsOf('0.3.0', app, undefined), { cli: '0.3.0', controller: UNREPORTED });
   assert.equal(

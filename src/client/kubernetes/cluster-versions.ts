@@ -1,5 +1,6 @@
 /** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
 import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
 import { version } from '../../base/own-build.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
@@ -45,26 +46,31 @@ export function versionsOf(
 }
 
 /**
- * The version that the controller reports takes precedence. An older CRD prunes that field, and then the image's tag is
- * used.
+ * The version that the controller reports takes precedence. Before it has seen the App, the image's tag or the
+ * Deployment's label is used.
  */
 function controllerOf(app: KubeObject | undefined, deployment: KubeObject | undefined): string | undefined {
   const reported = valueAt(app, 'status', 'controllerVersion');
   if (typeof reported === 'string') return reported;
   const containers = valueAt(deployment, 'spec', 'template', 'spec', 'containers');
   const image = Array.isArray(containers) ? String(valueAt(containers[0], 'image')) : '';
-  const tag = named(/:v?(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1]);
+  const tag =
+    /:v?(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ??
+    deployment?.metadata.labels?.['app.kubernetes.io/version'];
   return tag ?? (valueAt(app, 'status', 'observedGeneration') === undefined ? undefined : UNREPORTED);
 }
 
 function chartOf(name: string, object: KubeObject | undefined): string | undefined {
-  return named(
-    new RegExp(`^${name}-(${SEMVER})`).exec(object?.metadata.labels?.['helm.sh/chart'] ?? '')?.[1],
-  );
+  return new RegExp(`^${name}-(${SEMVER})`).exec(object?.metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
 }
 
-function named(tag: string | undefined): string | undefined {
-  return tag === '0.1.0' ? UNREPORTED : tag;
+/** @throws UserError with the step to take, if the controller cannot be upgraded in place */
+export async function refuseTooOld(client: KubeClient, ref: AppRef): Promise<void> {
+  const mismatch = clusterMismatch(await readVersions(client, ref));
+  if (mismatch?.isTooOld === true)
+    throw new UserError(
+      `${mismatch.found}. This CLI cannot upgrade that controller in place: ${mismatch.remedy}.`,
+    );
 }
 
 /** Warns when the controller or the charts are of another version than this program. */

@@ -39,10 +39,6 @@ test('missing permissions give notes instead of an error', async () => {
   assert.match((await historyWith(new Response('{}', { status: 403 }))).notes.join(), /lack a permission/);
 });
 
-test('a router of an earlier release gives a note', async () => {
-  assert.match((await historyWith(new Response('', { status: 404 }))).notes.join(), /earlier release/);
-});
-
 test('with handoff, only the newest sample has sessions, and a note says so', async () => {
   const traffic = [{ service: 'web', requests: [1, 2], errors: [0, 0], latency: [3, 3] }];
   const service = {

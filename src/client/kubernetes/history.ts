@@ -88,9 +88,7 @@ async function trafficOf(router: ReachableRouter): Promise<Traffic | string> {
   try {
     const { status, body } = await router.get('/traffic');
     if (status === 200) return trafficSchema.parse(JSON.parse(body));
-    return status === 404
-      ? 'Traffic is missing, because a router is from an earlier release. Upgrade the controller to record it.'
-      : `${what} is missing, because it responded with ${status}.`;
+    return `${what} is missing, because it responded with ${status}.`;
   } catch (error) {
     return missing(isForbidden(error) ? 'Traffic' : what, error);
   }

@@ -32,10 +32,8 @@ export async function reachRouters(
     async get(path) {
       const request = { method: 'GET', path, headers, timeoutMs: ROUTER_TIMEOUT };
       const router = { pod: metadata, port: PORTS.state };
-      const direct = await forwardedFetch(client, router, request);
-      // Routers of earlier releases do not listen on loopback, which is where a forwarded port leads.
       const response =
-        direct === undefined || direct.status === 503 ? await proxiedFetch(client, router, request) : direct;
+        (await forwardedFetch(client, router, request)) ?? (await proxiedFetch(client, router, request));
       const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
       if (status === 403) throw apiError('ask a router', status, body);
       return { status, body: body.toString() };

@@ -5,7 +5,6 @@ import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import { sendRequest } from '../../base/http-request.ts';
 import type { Build } from '../../base/own-build.ts';
 import type { AppStatus, MachineControl } from '../../controller/control.ts';
-import type { History } from '../../platform/history.ts';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {
@@ -38,13 +37,6 @@ const QUESTION_TIMEOUT = 10_000;
 const CHANGE_TIMEOUT = 120_000;
 const PACE = 80;
 
-const NO_HISTORY: History = {
-  times: [],
-  traffic: [],
-  events: [],
-  notes: ['The controller is from an earlier release and records no history. holdfast up replaces it.'],
-};
-
 /** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
 export function controlClient(path: string): MachineControl {
   // Every release responds with these types, or with fewer of their optional fields.
@@ -67,10 +59,7 @@ export function controlClient(path: string): MachineControl {
     migrate: async () => (await post('/migrate')) ?? undefined,
     apply: async (shell) => (await post('/apply', { shell })) ?? undefined,
     preview: (shell) => post('/preview', { shell }),
-    async history() {
-      const response = await exchange(path, { method: 'GET', path: '/history' });
-      return response.status === 404 ? NO_HISTORY : (resultOf(response) as History);
-    },
+    history: () => get('/history'),
     runJob: (name) => post('/run-job', { name }),
     metrics: () => get('/metrics'),
     serveMetrics: () => post('/serve-metrics'),
@@ -93,9 +82,7 @@ async function call(socketPath: string, sent: Exchange): Promise<unknown> {
 
 function resultOf({ status, text }: { status: number; text: string }): unknown {
   if (status === 404)
-    throw new UserError(
-      'the running controller is too old for this command; replace it: holdfast up --detach',
-    );
+    throw new UserError('the running controller does not know this command; see: holdfast doctor');
   const answer: unknown = JSON.parse(text);
   if (status < 400) return answer;
   const { error, kind } = answer as { error?: string; kind?: string };

@@ -108,7 +108,7 @@ export class MachineClient implements AppClient {
   async runJob(name: string, onLine: (line: LogLine) => void): Promise<JobResult | undefined> {
     const { runMachineJob } = await import('./run-job.ts');
     const { requireRunnable } = await import('../../controller/jobs.ts');
-    // The name becomes part of a path, and a controller of an earlier release has no jobs.
+    // The name becomes part of a path.
     requireRunnable(name, await this.status());
     const start = (): Promise<string> => this.#request((control) => control.runJob(name));
     return runMachineJob({

@@ -44,6 +44,8 @@ export async function stopOutdatedController(
   const old = holderOf(state.lock);
   const mismatch = await runningMismatch(state);
   if (mismatch === undefined) return undefined;
+  if (mismatch.isTooOld)
+    throw new UserError(`${mismatch.found}, which cannot upgrade it in place: ${mismatch.remedy}.`);
   if (old === undefined)
     throw new OperationError(
       `${mismatch.found}. Its process can't be seen from here, so it was not replaced.`,

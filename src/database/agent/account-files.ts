@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../base/errors.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { isTemporaryFile } from '../../base/files.ts';
 import {
   adminUser,
@@ -143,6 +143,14 @@ export async function groupCertificate(folder: string): Promise<string | undefin
     readSmallFile(join(folder, prefix + GROUP_CERTIFICATE)),
   );
   return own && [own, ...others.map((other = '') => certificateIn(other))].join('');
+}
+
+/** Like `groupCertificate`, for a member, which cannot work without it. */
+export async function memberCertificate(folder: string): Promise<string> {
+  const certificate = await groupCertificate(folder);
+  if (certificate === undefined)
+    throw new OperationError(`the members' certificate ${join(folder, GROUP_CERTIFICATE)} is missing`);
+  return certificate;
 }
 
 /** Returns the certificate from a PEM file, without the private key. */

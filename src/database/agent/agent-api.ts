@@ -81,8 +81,7 @@ export function agentApi(
     );
   });
   api.get('/logged', async (c) => {
-    if (!hasCertificate(c) && (await agent.member?.peers.hasPlainMember()) === false)
-      return c.text(ONLY_MEMBERS, 403);
+    if (!hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
     const logged = await agent.member?.logged().catch(() => undefined);
     return logged === undefined ? c.text('its server does not respond', 503) : c.text(logged);
   });
@@ -100,9 +99,8 @@ export function agentApi(
   });
   api.get('/copy', async (c) => {
     const { member } = agent;
-    const isEncrypted = hasCertificate(c);
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
-    if (member === undefined || !(await member.logins.mayClone({ secret, isEncrypted })))
+    if (member === undefined || !hasCertificate(c) || !member.logins.mayClone(secret))
       return c.text(ONLY_MEMBERS, 403);
     if (!member.mayDonate) return c.text('its data is not verified to be up to date', 503);
     return stream(c, async (out) => {

@@ -90,7 +90,7 @@ export class AgentMember {
     const { membership, coordination, settings, searchPath, log, signal } = deps;
     const [{ self }, { dataFolder: folder, scratchFolder: scratch, database }] = [membership, settings];
     this.#deps = deps;
-    const certificate = (): Promise<string | undefined> => this.logins.certificate();
+    const certificate = (): Promise<string> => this.logins.certificate();
     const stretch = (ms: number): number => this.#lifecycle.keeper.stretch(ms);
     this.peers = new Peers(membership.members, { self, coordination, stretch, certificate, log });
     this.logins = new MemberAuth({
@@ -98,7 +98,6 @@ export class AgentMember {
       members: this.peers,
       accounts: () => this.#accounts,
       accountsFolder: settings.accountsFolder,
-      isEncrypted: () => this.#server.lastStart?.isEncrypted === true,
     });
     this.#cloneTarget = {
       folder,
@@ -120,9 +119,9 @@ export class AgentMember {
       recordFile: settings.recordFile,
       admin: async () => this.#accounts.admin,
       certificate,
-      onStarted: async (pid, { isEncrypted }) => {
+      onStarted: async (pid) => {
         const { identity } = this.peers.of(self);
-        if (identity !== undefined) await recordServer(identity, pid, isEncrypted);
+        if (identity !== undefined) await recordServer(identity, pid);
       },
       onReplace: ({ id }) => this.#errantFiles.save(id, () => this.peers.logged(id)),
     });
@@ -247,7 +246,7 @@ export class AgentMember {
       writesAlone: membership.writesAlone,
       heartbeat: liveAccount(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
       replicaAccounts: () => this.logins.replicas.map(({ user }) => user),
-      upstream: (member) => this.logins.upstream(member),
+      upstream: async (member) => this.logins.upstream(member),
       server: this.#server,
       logged: ({ id }) => this.peers.logged(id),
       fetchRunning: async (member) => {
@@ -384,6 +383,7 @@ export class AgentMember {
       runsEvents: this.events.isScheduling || undefined,
       ...this.#lifecycle.report,
       knows: this.peers.order,
+      // During a rolling upgrade, a primary of 0.4.0 would not compare a member without this.
       compares: true,
     };
   }
@@ -397,13 +397,9 @@ export class AgentMember {
     return session.text("CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)").finally(() => session.close());
   }
 
-  /**
-   * Adds the certificate requirement to the replication accounts, after making the server trust every certificate that
-   * a peer may have.
-   */
-  async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
-    if (this.#server.lastStart?.isEncrypted === true) await this.#server.followCertificate();
-    return this.logins.withCertificates(accounts);
+  /** Makes the server trust every certificate that a peer may have. */
+  followCertificate(): Promise<void> {
+    return this.#server.followCertificate();
   }
 
   serveClone(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {

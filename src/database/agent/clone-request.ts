@@ -13,8 +13,8 @@ export interface CloneRequest {
   readonly agentPort: number;
   /** The password that proves that the requester is a member. */
   readonly secret: string;
-  /** The members' shared certificate. Without it the transfer is not encrypted. */
-  readonly certificate: string | undefined;
+  /** The members' shared certificate. */
+  readonly certificate: string;
 }
 
 /** @throws OperationError if the donor refuses or has a different certificate */
@@ -24,15 +24,12 @@ export async function requestClone(
 ): Promise<IncomingMessage> {
   const headers = { authorization: `Bearer ${secret}` };
   const options = { host, port, path: '/copy', headers, signal, agent: false } as const;
-  const responded =
-    certificate === undefined
-      ? sendRequest(options)
-      : sendRequest({ ...options, ...groupTls(certificate) }, requestSecurely);
+  const responded = sendRequest({ ...options, ...groupTls(certificate) }, requestSecurely);
   const response = await responded.catch((cause: unknown) => {
     signal.throwIfAborted();
     throw new OperationError(`can't request a clone from ${id}: ${failureReason(cause)}`, { cause });
   });
-  if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
+  if (response.headers[MEMBER_HEADER] !== id) {
     response.destroy();
     throw new OperationError(`can't request a clone from ${id}: another member responds at its address`);
   }

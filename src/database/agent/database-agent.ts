@@ -328,8 +328,8 @@ export class DatabaseAgent {
   async #desiredServer(): Promise<DesiredServer> {
     const { accountsFolder, database, port, memory, recordFile, restartSettings, isArchived } =
       this.#deps.settings;
-    const read = parseAccounts(database, readAccountFiles(accountsFolder));
-    const accounts = (await this.#member?.withCertificates(read)) ?? read;
+    const accounts = parseAccounts(database, readAccountFiles(accountsFolder));
+    await this.#member?.followCertificate();
     const dynamic = recordFile === undefined ? {} : await readSettings(settingsFileBeside(recordFile));
     return {
       port,

@@ -9,7 +9,7 @@ export const EXIT_PATH = '/exit';
 /** After this many ms the kernel begins to probe the connection, which finds a host that is gone. */
 const KEEP_ALIVE = 10_000;
 
-/** Resolves on any response or error. An agent of an older release responds at once, with 404. */
+/** Resolves on any response or error. */
 export function watchExit(
   { host, agentPort: port }: Pick<MemberSettings, 'host' | 'agentPort'>,
   signal: AbortSignal,

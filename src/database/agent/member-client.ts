@@ -2,8 +2,7 @@
  * An HTTP client for other members' agents. It verifies that each response comes from the expected member of this
  * database.
  */
-import { Agent } from 'node:http';
-import { Agent as SecureAgent } from 'node:https';
+import { Agent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { abortable } from '../../base/abortable.ts';
@@ -28,32 +27,26 @@ export interface MemberRequest {
   readonly path: string;
   /** The timeout, in ms. */
   readonly timeout: number;
-  /** Without it the request is plain HTTP. There is never a fallback from one to the other. */
-  readonly certificate: string | undefined;
+  /** The members' shared certificate. */
+  readonly certificate: string;
   /** Makes it a POST request. */
   readonly body?: string;
   /** Ends the request, in place of the timeout. */
   readonly signal?: AbortSignal;
 }
 
-export interface MemberResponse {
-  readonly body: string;
-  /** The member runs an older release, which sends no member header and makes its own requests over plain HTTP. */
-  readonly isLegacy: boolean;
-}
-
 /** Something other than the member responds at its address. */
 export class WrongPeer extends OperationError {}
 
 export class MemberClient {
-  readonly #plain = new Agent({ keepAlive: true });
-  #secure: { readonly certificate: string; readonly agent: SecureAgent } | undefined;
+  #secure: { readonly certificate: string; readonly agent: Agent } | undefined;
 
   /**
    * Avoids fetch(), which keeps connecting to a dead address for 10 s and keeps the process alive meanwhile.
+   * @returns the body of the response
    * @throws WrongPeer, among other errors
    */
-  get(member: MemberSettings, how: MemberRequest): Promise<MemberResponse> {
+  get(member: MemberSettings, how: MemberRequest): Promise<string> {
     if (how.signal !== undefined) return this.#exchange(member, how);
     return abortable(this.#exchange(member, how), AbortSignal.timeout(how.timeout));
   }
@@ -61,15 +54,13 @@ export class MemberClient {
   async #exchange(
     { id, host, agentPort: port }: MemberSettings,
     { path, timeout, certificate, body: sentBody, signal }: MemberRequest,
-  ): Promise<MemberResponse> {
-    const agent = certificate === undefined ? this.#plain : this.#secureAgent(certificate);
-    const protocol = certificate === undefined ? 'http:' : 'https:';
+  ): Promise<string> {
     const response = await sendRequest({
-      protocol,
+      protocol: 'https:',
       host,
       port,
       path,
-      agent,
+      agent: this.#secureAgent(certificate),
       method: sentBody === undefined ? 'GET' : 'POST',
       body: sentBody,
       signal: signal ?? AbortSignal.timeout(timeout + LINGER),
@@ -78,10 +69,9 @@ export class MemberClient {
       throw new WrongPeer(`can't reach ${id}: its certificate differs from this server's`, { cause });
     });
     const body = await text(response);
-    const name = response.headers[MEMBER_HEADER];
-    if (name !== undefined && name !== id)
+    if (response.headers[MEMBER_HEADER] !== id)
       throw new WrongPeer(`can't reach ${id}: another member responds at its address`);
-    if (response.statusCode === 200) return { body, isLegacy: name === undefined };
+    if (response.statusCode === 200) return body;
     throw new OperationError(`${id} responded to ${path} with ${response.statusCode ?? 0}`);
   }
 
@@ -89,11 +79,11 @@ export class MemberClient {
    * Creates a new connection pool after a rotation, so that no connection authenticated by the old certificate is
    * reused.
    */
-  #secureAgent(certificate: string): SecureAgent {
+  #secureAgent(certificate: string): Agent {
     if (this.#secure?.certificate !== certificate) {
       const { checkServerIdentity, ...tls } = groupTls(certificate);
       const options = { secureContext: createSecureContext(tls), checkServerIdentity, maxCachedSessions: 0 };
-      this.#secure = { certificate, agent: new SecureAgent({ ...options, keepAlive: true }) };
+      this.#secure = { certificate, agent: new Agent({ ...options, keepAlive: true }) };
     }
     return this.#secure.agent;
   }

@@ -16,18 +16,13 @@ const DB_2 = { id: 'db-2', host: HOST, port: 1 };
 const PROBLEM = "error 1062: Duplicate entry 'ann@example.org' for key 'email'";
 
 interface AgentFacts {
-  /** An agent of an older release sends no member header. */
   readonly self?: string;
   readonly certificate?: string;
-  readonly others?: Peers;
   readonly problem?: string;
 }
 
 /** @returns its port */
-async function agent(
-  t: TestContext,
-  { self, certificate, others, problem = PROBLEM }: AgentFacts,
-): Promise<number> {
+async function agent(t: TestContext, { self, certificate, problem = PROBLEM }: AgentFacts): Promise<number> {
   const member: Partial<AgentMember> = {
     acceptsWrites: true,
     proxies: new ProxyRoutes(() => 0),
@@ -35,7 +30,6 @@ async function agent(
     noteLag: () => 0,
     recentState: () => Promise.resolve({ role: 'replica', applies: true, behind: 0 }),
     logged: () => Promise.resolve('0-1-7'),
-    peers: others ?? ({ hasPlainMember: async () => true } as Peers),
   };
   const unused = (): never => assert.fail('not part of this test');
   const parts = {
@@ -56,31 +50,27 @@ async function agent(
   return port;
 }
 
-function knowing(
-  agentPort: number,
-  { lacksCertificate = false, certificate = (): string => GROUP } = {},
-): Peers {
+function knowing(agentPort: number, { certificate = (): string => GROUP } = {}): Peers {
   return new Peers([{ ...DB_2, agentPort }], {
     self: 'db-1',
-    coordination: { lacksCertificate: () => lacksCertificate },
+    coordination: {},
     stretch: () => 60_000,
     certificate: async () => certificate(),
     log: () => undefined,
   });
 }
 
-test('a member is trusted with the certificate and its own id, even one of an older release', async (t) => {
-  for (const facts of [{ self: 'db-2' }, {}]) {
-    const members = knowing(await agent(t, { ...facts, certificate: GROUP }));
-    assert.equal((await members.fetchState(DB_2))?.problem, PROBLEM);
-    assert.equal(await members.logged('db-2'), '0-1-7');
-  }
+test('a member is trusted with the certificate and its own id', async (t) => {
+  const members = knowing(await agent(t, { self: 'db-2', certificate: GROUP }));
+  assert.equal((await members.fetchState(DB_2))?.problem, PROBLEM);
+  assert.equal(await members.logged('db-2'), '0-1-7');
 });
 
 test("anything else at a member's address is not trusted, and is reported", async (t) => {
   const strangers: [AgentFacts, RegExp][] = [
     [{ self: 'db-3', certificate: GROUP }, /another member responds at its address/],
     [{ self: 'db-2', certificate: makeGroupCertificate() }, /its certificate differs/],
+    [{ certificate: GROUP }, /another member responds at its address/],
     [{ self: 'db-2' }, /^$/],
   ];
   for (const [facts, warning] of strangers) {
@@ -89,13 +79,6 @@ test("anything else at a member's address is not trusted, and is reported", asyn
     await assert.rejects(members.logged('db-2'));
     assert.match(members.warnings.join(), warning);
   }
-});
-
-test('plain HTTP is used only for a member that is on record as lacking the certificate', async (t) => {
-  assert.equal(
-    (await knowing(await agent(t, {}), { lacksCertificate: true }).fetchState(DB_2))?.role,
-    'replica',
-  );
 });
 
 test('an open connection does not outlast the certificate that authenticated it', async (t) => {
@@ -123,14 +106,10 @@ test('an unauthenticated client learns that a replica has failed, but no row val
   }
 });
 
-test('/logged is served by plain HTTP only while a member of an earlier release runs', async (t) => {
-  const statusBeside = async (other: AgentFacts): Promise<number> => {
-    const port = await agent(t, { self: 'db-1', certificate: GROUP, others: knowing(await agent(t, other)) });
-    return (await fetch(`http://${HOST}:${port}/logged`)).status;
-  };
-  assert.equal(await statusBeside({ certificate: GROUP }), 200);
-  assert.equal(await statusBeside({ self: 'db-2', certificate: GROUP }), 403);
-  assert.equal(await statusBeside({}), 403, 'a stranger that poses as one changes nothing');
+test('what only members may read is refused over plain HTTP', async (t) => {
+  const port = await agent(t, { self: 'db-1', certificate: GROUP });
+  for (const path of ['/logged', '/events', '/copy'])
+    assert.equal((await fetch(`http://${HOST}:${port}${path}`)).status, 403, path);
 });
 
 test('a proxy that checks another member at this address is refused', async (t) => {

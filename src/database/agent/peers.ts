@@ -8,8 +8,8 @@ import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { StoredEvent } from '../events/event-plan.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
-import { MemberClient, WrongPeer, type MemberRequest, type MemberResponse } from './member-client.ts';
-import { hasServerExited, startedWithoutTls } from './recorded-server.ts';
+import { MemberClient, WrongPeer, type MemberRequest } from './member-client.ts';
+import { hasServerExited } from './recorded-server.ts';
 import { COMPARE_PATH } from '../verify/questions.ts';
 
 /** How long another agent may take to respond, in ms. */
@@ -23,7 +23,7 @@ export interface PeersDependencies {
   /** Scales a timeout to the load of the host. */
   readonly stretch: (ms: number) => number;
   /** Returns the members' shared certificate, which can be rotated at any time. */
-  readonly certificate: () => Promise<string | undefined>;
+  readonly certificate: () => Promise<string>;
   readonly log: Log;
 }
 
@@ -66,7 +66,7 @@ export class Peers {
   /** Returns a member's state, or undefined if its agent does not respond in time or fails authentication. */
   async fetchState({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      const { body } = await this.#get(id, '/member', this.#deps.stretch(RESPONSE_TIMEOUT));
+      const body = await this.#get(id, '/member', this.#deps.stretch(RESPONSE_TIMEOUT));
       return JSON.parse(body) as MemberState;
     } catch {
       return undefined;
@@ -77,15 +77,15 @@ export class Peers {
    * Returns the last GTID of each writer that a member's server has.
    * @throws if the member does not respond
    */
-  async logged(id: string): Promise<string> {
-    return (await this.#get(id, '/logged', LOGGED_TIMEOUT)).body;
+  logged(id: string): Promise<string> {
+    return this.#get(id, '/logged', LOGGED_TIMEOUT);
   }
 
   /** Returns the events that a member's server has, or none if it does not respond. */
   async events(id: string): Promise<readonly StoredEvent[]> {
     try {
       return JSON.parse(
-        (await this.#get(id, '/events', this.#deps.stretch(RESPONSE_TIMEOUT))).body,
+        await this.#get(id, '/events', this.#deps.stretch(RESPONSE_TIMEOUT)),
       ) as StoredEvent[];
     } catch {
       return [];
@@ -93,22 +93,8 @@ export class Peers {
   }
 
   /** Sends a comparison request to a member, and returns the body of its response. */
-  async compare(id: string, body: string, signal: AbortSignal): Promise<string> {
-    return (await this.#get(id, COMPARE_PATH, Infinity, { body, signal })).body;
-  }
-
-  /**
-   * Returns whether any member currently makes its requests over plain HTTP. Only a real member can make this true, so
-   * an outsider cannot force a downgrade.
-   */
-  async hasPlainMember(): Promise<boolean> {
-    if ((await this.#deps.certificate()) === undefined) return true;
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    const checks = this.all.map(async ({ id }) => {
-      const { isLegacy } = await this.#get(id, '/live', LOGGED_TIMEOUT / 2);
-      if (isLegacy || (await this.lacksCertificate(id))) resolve(true);
-    });
-    return Promise.race([promise, Promise.allSettled(checks).then(() => false)]);
+  compare(id: string, body: string, signal: AbortSignal): Promise<string> {
+    return this.#get(id, COMPARE_PATH, Infinity, { body, signal });
   }
 
   async #get(
@@ -116,8 +102,8 @@ export class Peers {
     path: string,
     timeout: number,
     more: Pick<MemberRequest, 'body' | 'signal'> = {},
-  ): Promise<MemberResponse> {
-    const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#deps.certificate();
+  ): Promise<string> {
+    const certificate = await this.#deps.certificate();
     try {
       const response = await this.#client.get(this.of(id), { path, timeout, certificate, ...more });
       this.#wrongPeers.delete(id);
@@ -139,17 +125,6 @@ export class Peers {
   async hasExited({ id }: MemberAddress): Promise<boolean> {
     const { identity, host, agentPort } = this.of(id);
     return identity === undefined ? isRefused(host, agentPort) : hasServerExited(identity);
-  }
-
-  /**
-   * Returns whether a member started without the certificate, as older releases do. This comes from the lease store or
-   * the identity file and never from the network, where an attacker in the middle could claim it.
-   */
-  async lacksCertificate(id: string): Promise<boolean> {
-    const { identity } = this.of(id);
-    return identity === undefined
-      ? this.#deps.coordination.lacksCertificate?.(id) === true
-      : startedWithoutTls(identity);
   }
 }
 

@@ -15,11 +15,11 @@ export interface BackupServer {
   /** Streams a base backup, compressed with zstd. It is complete only if `baseResult` then says so. */
   base(request: BaseRequest, signal: AbortSignal): Promise<Readable>;
   baseResult(request: { readonly id: string }): Promise<BaseResult>;
-  /** Returns the tables that a restore could not bring back. An older agent refuses this. */
+  /** Returns the tables that a restore could not bring back. */
   omitted(request: { readonly database: string }): Promise<readonly OmittedTable[]>;
-  /** Returns whether migrations or a schema change are running. An older agent refuses this. */
+  /** Returns whether migrations or a schema change are running. */
   isMigrating(request: { readonly lock: string }): Promise<boolean>;
-  /** Streams the lines of a digest (live-digest.ts) as JSON. An older agent refuses this. */
+  /** Streams the lines of a digest (live-digest.ts) as JSON. */
   digest(request: { readonly database: string }, signal: AbortSignal): Promise<Readable>;
   /** Places restored data beside the live data: a tar stream, or a folder of the same machine, which is moved. */
   stage(data: Readable | { readonly folder: string }, signal: AbortSignal): Promise<void>;
@@ -63,16 +63,15 @@ export type ApplyRequest = Readonly<Record<'after' | 'position', string>>;
 
 export interface BaseRequest {
   readonly id: string;
-  /** The application's database. An older backup process omits it. */
-  readonly database?: string | undefined;
+  /** The application's database. */
+  readonly database: string;
 }
 
 export interface BaseResult {
   readonly gtid: string;
   readonly bytes: number;
-  /** An older agent omits both. */
-  readonly settings?: DatabaseSettings;
-  readonly omitted?: readonly OmittedTable[];
+  readonly settings: DatabaseSettings;
+  readonly omitted: readonly OmittedTable[];
 }
 
 export interface FollowRequest {

@@ -35,14 +35,14 @@ export interface LogBatch {
   readonly isIdle: boolean;
   /**
    * How many transactions the application wrote, how many of those are in the migrations' journal, and how many more are
-   * ledger erasures. An agent of Holdfast 0.3 omits them.
+   * ledger erasures.
    */
-  readonly writes?: number;
-  readonly migrations?: number;
-  readonly erasures?: number;
-  /** How many of its transactions are logged as text, and the file that it is from. Older agents omit them. */
-  readonly queries?: number;
-  readonly file?: string;
+  readonly writes: number;
+  readonly migrations: number;
+  readonly erasures: number;
+  /** How many of its transactions are logged as text, and the file that it is from. */
+  readonly queries: number;
+  readonly file: string;
   /** The server's shaping settings, if it is known under which ones this was written. */
   readonly settings?: DatabaseSettings;
   /** The file's format event, in base64. */
@@ -65,8 +65,8 @@ export interface LogRead {
   /** Where the next scan continues, as long as the same server runs. */
   readonly cursor: LogOffset;
   readonly isAtEnd: boolean;
-  /** The time on the server's machine, by which the batches are stamped. An agent of Holdfast 0.3 omits it. */
-  readonly clock?: number;
+  /** The time on the server's machine, by which the batches are stamped. */
+  readonly clock: number;
 }
 
 /** One scan returns about this many bytes at most. */

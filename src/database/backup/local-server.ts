@@ -207,7 +207,7 @@ export class LocalServer implements BackupServer {
     return Promise.resolve(Readable.from(chunks, { objectMode: false }));
   }
 
-  async base({ id, database = '' }: BaseRequest, signal: AbortSignal): Promise<Readable> {
+  async base({ id, database }: BaseRequest, signal: AbortSignal): Promise<Readable> {
     const { socketPath, admin, role } = this.#deps;
     const [omitted, settings] = [await this.#omitted(database), await this.#settings()];
     const exclusions = exclusionArguments(omitted);

@@ -41,8 +41,6 @@ const FAILED_STARTS = 2;
 export interface ServerStart {
   readonly as: 'primary' | 'replica';
   readonly runId: string;
-  /** The members have a shared certificate, so replication uses TLS. */
-  readonly isEncrypted: boolean;
 }
 
 export interface AgentServerDependencies {
@@ -55,9 +53,9 @@ export interface AgentServerDependencies {
   /** Returns the administrator account that the server currently has. */
   readonly admin: () => Promise<Account>;
   /** Returns the members' shared certificate, if there is one. */
-  readonly certificate: () => Promise<string | undefined>;
+  readonly certificate: () => Promise<string>;
   /** Called once the process has been spawned. */
-  readonly onStarted: (pid: number, start: ServerStart) => Promise<void>;
+  readonly onStarted: (pid: number) => Promise<void>;
   /** Called when a clone is complete, before it replaces the data of a former replica or primary. */
   readonly onReplace: (from: MemberAddress) => Promise<void>;
   readonly signal: AbortSignal;
@@ -185,15 +183,11 @@ export class AgentServer implements MemberServer {
     const { folder } = this.#deps.target;
     // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
-    const start = {
-      as: wasReplica ? 'primary' : as,
-      runId,
-      isEncrypted: await this.#writeCertificate(),
-    } as const;
+    await this.#writeCertificate();
     // A clean shutdown removes the pid file and flushes the relay log to disk.
     if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
       await rm(this.#boot, { force: true });
-    this.lastStart = start;
+    this.lastStart = { as: wasReplica ? 'primary' : as, runId };
     this.#opened = undefined;
     await supervisor.start().catch((error: unknown) => {
       // Before an upgrade, another server is the first to open the data.
@@ -203,7 +197,7 @@ export class AgentServer implements MemberServer {
     });
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
-    await onStarted(child.pid ?? 0, start);
+    await onStarted(child.pid ?? 0);
     await this.#untilResponding();
   }
 
@@ -237,21 +231,19 @@ export class AgentServer implements MemberServer {
   /**
    * Writes the certificate beside the data directory. The server opens it by a relative path, which keeps working if
    * the folder is moved.
-   * @returns whether there is a certificate
    */
-  async #writeCertificate(): Promise<boolean> {
+  async #writeCertificate(): Promise<void> {
     const certificate = await this.#deps.certificate();
-    if (certificate === undefined) return false;
     await writeFileSafely(join(this.#deps.target.folder, GROUP_CERTIFICATE), certificate);
     this.#certificate = certificate;
-    return true;
   }
 
   /** Makes the running server reload the certificate if it has changed. */
   async followCertificate(): Promise<void> {
     const { certificate, admin } = this.#deps;
     const before = this.#certificate;
-    if (!this.isRunning || (await certificate()) === before || !(await this.#writeCertificate())) return;
+    if (!this.isRunning || (await certificate()) === before) return;
+    await this.#writeCertificate();
     try {
       const session = await this.connect(await admin(), CONNECT_TIMEOUT);
       await session.run('FLUSH LOCAL SSL').finally(() => session.close());

@@ -23,6 +23,4 @@ export interface Coordination {
    * Returns a member's current address, or undefined until it has published one. It is set only where addresses change.
    */
   readonly addressOf?: (id: string) => string | undefined;
-  /** Returns whether a member is running without the shared certificate. */
-  readonly lacksCertificate?: (id: string) => boolean;
 }

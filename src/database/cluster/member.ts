@@ -23,11 +23,6 @@ export function addressKey({ host, port }: Pick<MemberAddress, 'host' | 'port'>)
 export interface Upstream extends Account {
   readonly host: string;
   readonly port: number;
-  /**
-   * Whether to use the members' shared certificate. A server of an older release, which is about to be replaced, has
-   * none.
-   */
-  readonly isEncrypted: boolean;
 }
 
 /** The state that a member reports to the others. */
@@ -53,7 +48,6 @@ export interface MemberState {
   readonly warnings?: readonly string[] | undefined;
   /** The Kubernetes node that it runs on. */
   readonly node?: string | undefined;
-  /** A member of an earlier release does not report it. */
   readonly data?: DataReport | undefined;
   /** Set only for a Galera member. */
   readonly galera?: GaleraState | undefined;
@@ -68,7 +62,7 @@ export interface MemberState {
   readonly isStopping?: boolean | undefined;
   /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
-  /** It serves the primary's comparison requests, which a member of an earlier release does not. */
+  /** Only a primary of 0.4.0 reads this. */
   readonly compares?: boolean;
 }
 

@@ -125,8 +125,6 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  default_backend primary',
     'backend primary',
     ...healthCheck('/primary'),
-    // An agent of an older release returns 404 while it is a donor, and must keep its connections.
-    '  http-check disable-on-404',
     ...servers,
     'backend replicas',
     '  balance leastconn',

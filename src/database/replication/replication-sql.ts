@@ -44,11 +44,8 @@ export async function replicaStatus(server: ServerSession): Promise<ReplicaStatu
  * writes as applied. The host name is not verified, since having the certificate proves membership.
  */
 export async function changeUpstream(server: ServerSession, upstream: Upstream): Promise<void> {
-  const { host, port, user, password, isEncrypted } = upstream;
+  const { host, port, user, password } = upstream;
   const certificate = ['CA', 'CERT', 'KEY'].map((part) => `MASTER_SSL_${part} = '../${GROUP_CERTIFICATE}'`);
-  const encryption = isEncrypted
-    ? `MASTER_SSL = 1, ${certificate.join(', ')}, MASTER_SSL_VERIFY_SERVER_CERT = 0`
-    : 'MASTER_SSL = 0';
   await server.run('STOP SLAVE');
   // A demotion hangs for as long as any session is in MASTER_GTID_WAIT, which nothing can end while replication is stopped.
   const hasOwnWrites = (await appliedPosition(server)) !== (await server.text('@@GLOBAL.gtid_slave_pos'));
@@ -57,7 +54,7 @@ export async function changeUpstream(server: ServerSession, upstream: Upstream):
     server.rows(
       `CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?,
        MASTER_USE_GTID = SLAVE_POS, ${demotion} MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2,
-       ${encryption}`,
+       MASTER_SSL = 1, ${certificate.join(', ')}, MASTER_SSL_VERIFY_SERVER_CERT = 0`,
       [host, port, user, password],
     );
   await change().catch(async (error: unknown) => {

@@ -111,7 +111,7 @@ async function prepareCertificate(
   { replication, galera }: DesiredServer,
   version: ServerVersion,
 ): Promise<boolean> {
-  const hasGroupCertificate = galera !== undefined || replication?.isEncrypted === true;
+  const hasGroupCertificate = galera !== undefined || replication !== undefined;
   if (hasGroupCertificate || compareSeries(version, '11.4') < 0) return false;
   await writeFile(serverPaths(folder, scratch).certificate, makeGroupCertificate(), { mode: 0o600 });
   return true;

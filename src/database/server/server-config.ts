@@ -74,8 +74,6 @@ export interface ReplicationOptions {
   readonly as: 'primary' | 'replica';
   /** The run id by which the other members know this start. */
   readonly runId: string;
-  /** The members' shared certificate is stored beside the data directory. */
-  readonly isEncrypted: boolean;
 }
 
 /** The content of the option file, to be written to `paths.defaults`, and the arguments for `mariadbd`. */
@@ -213,11 +211,8 @@ ${initConnectLine(options)}${replication === undefined ? archiveLines(options) :
  *   the maximum, because that limit splits statements, and mariadb-binlog silently drops a split statement during a
  *   replay.
  */
-function replicationLines(
-  { serverId, as, runId, isEncrypted }: ReplicationOptions,
-  volumeSize: number,
-): string {
-  return `${isEncrypted ? certificateLines : ''}
+function replicationLines({ serverId, as, runId }: ReplicationOptions, volumeSize: number): string {
+  return `${certificateLines}
 read-only = ON
 server-id = ${serverId}
 report-host = ${runId}

@@ -25,7 +25,7 @@ test('the manual lists every variable that Holdfast sets, so that no difference 
   const listed = namesLike([...section.matchAll(/`([a-z_*]+)`/g)].map(([, name]) => name).join(' '));
   const files = [
     SINGLE,
-    { ...SINGLE, replication: { serverId: 1, as: 'primary', runId: 'r', isEncrypted: true } } as const,
+    { ...SINGLE, replication: { serverId: 1, as: 'primary', runId: 'r' } } as const,
     { ...SINGLE, galera: GALERA },
     { ...SINGLE, galera: { ...GALERA, isMultiPrimary: true } },
   ].map((options) => serverConfig(options).defaultsFile);

@@ -181,7 +181,7 @@ export class Comparer {
     if (differences.length > 0) return { kind: 'differs', obstacle: `${id} differs from the primary` };
     const peer = survey.peer(id);
     if (!isCurrent || clock() - peer.seenAt > keeper.stretch(TIMING.fresh)) return { kind: 'pending' };
-    if (peer.state === 'older' || survey.unverified(id)?.length === 0) return { kind: 'agrees' };
+    if (survey.unverified(id)?.length === 0) return { kind: 'agrees' };
     return peer.state === 'absent' || peer.marks === undefined
       ? { kind: 'absent' }
       : { kind: 'pending', obstacle: this.#pendingText(id) };

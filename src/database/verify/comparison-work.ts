@@ -225,7 +225,6 @@ export class ComparisonWork {
   async #begin(stage: Stage, left: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { survey, clock } = this.#state;
     if (clock() - stage.since > TIMING.patience) this.#leaveOut(left);
-    else this.#leaveOut(left.filter((id) => survey.peer(id).state === 'older'));
     const ready = left.filter(
       (id) => survey.ready.includes(id) && this.#state.record.full?.missing.includes(id) === false,
     );
@@ -256,11 +255,8 @@ export class ComparisonWork {
     const state = this.#state;
     const { full } = state.record;
     if (full === undefined || servers.length === 0) return;
-    for (const id of servers) {
-      const { state: now } = state.survey.peer(id);
-      if (now !== 'ready')
-        state.failures.set(id, now === 'older' ? 'it runs an earlier release' : 'it is not replicating');
-    }
+    for (const id of servers)
+      if (state.survey.peer(id).state !== 'ready') state.failures.set(id, 'it is not replicating');
     state.record = { ...state.record, full: { ...full, missing: [...full.missing, ...servers] } };
   }
 

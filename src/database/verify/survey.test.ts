@@ -8,9 +8,8 @@ async function stateFor(reported: object | undefined): Promise<string> {
   return survey.peer('b').state;
 }
 
-test('an agent that has only just started is not taken for one of an earlier release', async () => {
+test('an agent that has only just started is starting, and not absent', async () => {
   assert.equal(await stateFor({}), 'starting');
-  assert.equal(await stateFor({ role: 'down', compares: true }), 'starting');
-  assert.equal(await stateFor({ role: 'replica' }), 'older');
+  assert.equal(await stateFor({ role: 'down' }), 'starting');
   assert.equal(await stateFor(undefined), 'absent');
 });

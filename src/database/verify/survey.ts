@@ -31,8 +31,8 @@ export interface SurveyDependencies {
 }
 
 export interface Peer {
-  /** `starting` has an agent that responds, but no server that replicates. `older` runs a release that cannot be compared. */
-  readonly state: 'ready' | 'starting' | 'absent' | 'older';
+  /** `starting` has an agent that responds, but no server that replicates. */
+  readonly state: 'ready' | 'starting' | 'absent';
   readonly seenAt: number;
   /** The run id of its server when the marks were read. Both are kept while it is down. */
   readonly runId?: string | undefined;
@@ -93,9 +93,6 @@ export class Survey {
   async #read(id: string, isRepairing: boolean): Promise<Omit<Peer, 'seenAt'>> {
     const reported = await this.#deps.stateOf(id);
     if (reported === undefined) return { state: 'absent' };
-    // An agent that has only just started reports nothing, not even a role.
-    if (reported.compares !== true && Object.hasOwn(reported, 'role'))
-      return { state: 'older', runId: undefined, marks: undefined };
     const { life, role, applies } = reported;
     const state = life !== undefined && role === 'replica' && applies === true ? 'ready' : 'starting';
     if (life === undefined || (life === this.peer(id).runId && !isRepairing)) return { state };

@@ -7,7 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
-import { getLock, meetsOlderRelease } from './server-lock.ts';
+import { getLock } from './server-lock.ts';
 import { lockName } from '../../database/lock-name.ts';
 
 export interface LockTransfer {
@@ -31,7 +31,6 @@ export async function lendLock(
   const name = lockName(database);
   await passLock(name, { from: connection, to: other }, lose);
   await passLock(name, { from: other, to: connection }, () => other.query('SELECT RELEASE_LOCK(?)', [name]));
-  await meetsOlderRelease(connection, database);
 }
 
 async function passLock(

@@ -7,7 +7,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
-import { formerLockName, lockName } from '../../database/lock-name.ts';
+import { lockName } from '../../database/lock-name.ts';
 
 /** The lock's holder, as far as the account may see it. */
 export interface LockHolder {
@@ -38,7 +38,7 @@ const retryMs = 200;
 export async function takeLock(connection: Connection, request: ServerLockRequest): Promise<void> {
   const giveUpAt = performance.now() + request.waitMs;
   let known: number | undefined;
-  while (!(await tryLock(connection, request.database))) {
+  while (!(await getLock(connection, lockName(request.database)))) {
     const holder = await lockHolder(connection, request.database);
     if (holder?.connection !== known) {
       known = holder?.connection;
@@ -68,28 +68,6 @@ export async function lockHolder(connection: Connection, database: string): Prom
     connection: Number(row['id']),
     ...(isVisible ? { host: String(row['host']), seconds: Math.floor(Number(row['ms']) / 1000) } : {}),
   };
-}
-
-async function tryLock(connection: Connection, database: string): Promise<boolean> {
-  const name = lockName(database);
-  if (!(await getLock(connection, name))) return false;
-  if (!(await meetsOlderRelease(connection, database))) return true;
-  await connection.query('SELECT RELEASE_LOCK(?)', [name]);
-  return false;
-}
-
-/**
- * Also takes the lock that older releases use, if its name differs. A migrator of another database may hold that one.
- * @returns whether a migrator of an older release is running on this database
- */
-export async function meetsOlderRelease(connection: Connection, database: string): Promise<boolean> {
-  const former = formerLockName(database);
-  if (former === lockName(database) || (await getLock(connection, former))) return false;
-  const [found] = await connection.query<RowDataPacket[]>(
-    'SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?) AND DB = ?',
-    [former, database],
-  );
-  return found.length > 0;
 }
 
 /** GET_LOCK returns 1 on success, 0 on a timeout and NULL on an error. */

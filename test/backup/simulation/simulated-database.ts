@@ -79,7 +79,10 @@ export class SimulatedDatabase implements BackupServer {
         stamp: one.stamp,
         isIdle: false,
         writes: 1,
+        migrations: 0,
         erasures: 0,
+        queries: 0,
+        file: 'binlog',
         ...content,
       };
     });
@@ -108,7 +111,7 @@ export class SimulatedDatabase implements BackupServer {
   }
 
   async baseResult(): ReturnType<BackupServer['baseResult']> {
-    return this.#base;
+    return { ...this.#base, settings: {}, omitted: [] };
   }
 
   async discard({ restore }: { restore: number }): Promise<void> {

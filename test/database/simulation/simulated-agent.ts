@@ -121,7 +121,6 @@ export class SimulatedAgent {
       upstream: async ({ id: _id, ...address }) => ({
         ...address,
         ...account(`holdfast-replica-${this.address.id}`),
-        isEncrypted: true,
       }),
       server: this.replicationServer(),
       fetchRunning,

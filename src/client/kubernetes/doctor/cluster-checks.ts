@@ -149,7 +149,8 @@ async function checkController({ client }: Pick<CheckInput, 'client'>): Promise<
 async function checkVersions({ client, namespace, app }: CheckInput): Promise<Finding> {
   const versions = await readVersions(client, app && { namespace, name: app.name });
   const mismatch = clusterMismatch(versions);
-  return { check: 'versions', ok: mismatch === undefined, found: describeVersions(versions), ...mismatch };
+  if (mismatch === undefined) return { check: 'versions', ok: true, found: describeVersions(versions) };
+  return { check: 'versions', ok: false, found: mismatch.found, remedy: mismatch.remedy };
 }
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';

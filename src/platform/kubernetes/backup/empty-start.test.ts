@@ -17,8 +17,8 @@ function object(kind: string, name: string, content: object = {}, annotations = 
   return { apiVersion: 'v1', kind, metadata, ...content };
 }
 
-function reported(finding: object | undefined): KubeObject {
-  const found = finding && { 'finding.json': JSON.stringify({ subject: subjectOf(backup), ...finding }) };
+function reported(finding: object): KubeObject {
+  const found = { 'finding.json': JSON.stringify({ subject: subjectOf(backup), ...finding }) };
   return object('ConfigMap', 'shop-backup', { data: { 'report.json': '{}', ...found } });
 }
 
@@ -50,10 +50,9 @@ test('it fails beside a backup, and while the store does not respond', () => {
   );
 });
 
-test('an existing database, a restore and the pod of an earlier release are never held up', () => {
+test('an existing database and a restore are never held up', () => {
   const found = reported({ state: 'backup' });
   assert.equal(holdWith([found, object('StatefulSet', 'shop-database')]), undefined);
   assert.equal(holdWith([found, object('PersistentVolumeClaim', 'data-shop-database-0')]), undefined);
   assert.equal(holdWith([found], { [ANNOTATIONS.hold]: NOT_RESTORED_YET }), undefined);
-  assert.equal(holdWith([reported(undefined)]), undefined);
 });

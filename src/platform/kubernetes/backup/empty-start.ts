@@ -9,7 +9,7 @@ import type { StoreSettings } from '../../../backup/store/open-store.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import { FINDING_KEY, locationInPod, REPORT_KEY } from '../objects/backup-objects.ts';
+import { FINDING_KEY, locationInPod } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
 import type { AppObject, ConfigMap } from '../observe/kinds.ts';
 import { observeBackup } from '../observe/observe-backup.ts';
@@ -61,9 +61,8 @@ function isNewDatabase(app: App, view: ClusterView, namespace: string): boolean 
 }
 
 function findingIn(map: ConfigMap | undefined, subject: string): ArchiveFinding | undefined {
-  const { [FINDING_KEY]: text, [REPORT_KEY]: report } = map?.data ?? {};
-  // A `database.image` of an earlier release reports, but never looks.
-  if (text === undefined) return report === undefined ? undefined : { state: 'empty' };
+  const text = map?.data?.[FINDING_KEY];
+  if (text === undefined) return undefined;
   try {
     const finding = JSON.parse(text) as PodFinding;
     return finding.state !== 'pending' && finding.subject === subject ? finding : undefined;

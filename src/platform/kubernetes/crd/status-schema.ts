@@ -10,10 +10,6 @@ export function statusSchema(): object {
   const { properties = {} } = z.toJSONSchema(STATUS_SCHEMA, { target: 'openapi-3.0' }) as OpenApiSchema;
   return map('What the controller observes and does.', {
     observedGeneration: number('The generation of the App that the rest of the status describes.'),
-    takesReleases: {
-      type: 'boolean',
-      description: 'The controller applies the spec that a Helm release has recorded.',
-    },
     controllerVersion: text('The version of Holdfast that has written this status.'),
     conditions: CONDITIONS,
     ...structuralFields(properties),

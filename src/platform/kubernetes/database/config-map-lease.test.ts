@@ -96,11 +96,10 @@ test('another member publishing its address does not change the lease', async ()
   const member = server.lease();
   const before = await member.read(signal);
   const end = new AbortController();
-  const sent = server.lease().announce({ id: 'db-1', address: '10.0.0.2', hasCertificate: true }, end.signal);
+  const sent = server.lease().announce({ id: 'db-1', address: '10.0.0.2' }, end.signal);
   const { isDone } = await member.change(before, { primary: 'db-0' }, signal);
   assert.ok(isDone);
   assert.equal(member.addressOf('db-1'), '10.0.0.2');
-  assert.equal(member.lacksCertificate('db-1'), false);
   end.abort();
   await sent;
 });

@@ -22,10 +22,7 @@ import type { ConfigMap } from '../observe/kinds.ts';
 const LEASE = 'lease';
 const WRITER = 'writer';
 const ADDRESS = 'address.';
-/**
- * A member that has the group certificate also writes its address under this key. An older version that replaces it
- * does not, so the two addresses then differ.
- */
+/** During a rolling upgrade, an agent of 0.4.0 would use plain HTTP for a member whose address is not under this key too. */
 const CERTIFICATE = 'certificate.';
 
 /** The polling interval when the watch reports nothing, in ms. */
@@ -51,8 +48,6 @@ export interface ConfigMapLeaseOptions {
 export interface MemberAnnouncement {
   readonly id: string;
   readonly address: string;
-  /** Whether it has the certificate that the members share. */
-  readonly hasCertificate: boolean;
 }
 
 export class ConfigMapLease implements LeaseStore {
@@ -70,24 +65,15 @@ export class ConfigMapLease implements LeaseStore {
 
   /** Returns the last published address of a member's pod. */
   addressOf(id: string): string | undefined {
-    return this.#lastPublished(ADDRESS + id);
-  }
-
-  /** Returns whether a member is running without the shared certificate. */
-  lacksCertificate(id: string): boolean {
-    const address = this.addressOf(id);
-    return address !== undefined && this.#lastPublished(CERTIFICATE + id) !== address;
-  }
-
-  #lastPublished(key: string): string | undefined {
+    const key = ADDRESS + id;
     const watched = this.#watched()?.data?.[key];
     if (watched !== undefined) this.#published.set(key, watched);
     return this.#published.get(key);
   }
 
   /** Publishes this member's address, and publishes it again whenever it goes missing. */
-  async announce({ id, address, hasCertificate }: MemberAnnouncement, signal: AbortSignal): Promise<void> {
-    const data = { [ADDRESS + id]: address, ...(hasCertificate ? { [CERTIFICATE + id]: address } : {}) };
+  async announce({ id, address }: MemberAnnouncement, signal: AbortSignal): Promise<void> {
+    const data = { [ADDRESS + id]: address, [CERTIFICATE + id]: address };
     while (!signal.aborted) {
       const watched = this.#watched()?.data ?? {};
       const isPublished = Object.entries(data).every(([key, value]) => watched[key] === value);

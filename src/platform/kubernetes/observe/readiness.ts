@@ -11,8 +11,7 @@ export interface Readiness {
 
 export function readinessOf(object: AppObject): Readiness {
   const seen = Number(object.status?.['observedGeneration'] ?? 0);
-  const isTaken = object.status?.['takesReleases'] !== true || unadoptedRelease(object) === undefined;
-  if (seen < (object.metadata.generation ?? 1) || !isTaken)
+  if (seen < (object.metadata.generation ?? 1) || unadoptedRelease(object) !== undefined)
     return { state: 'unseen', message: 'the controller has not observed the latest change yet' };
   const stalled = appCondition(object, 'Stalled');
   if (stalled?.status === 'True') return { state: 'stalled', message: messageOf(stalled) };

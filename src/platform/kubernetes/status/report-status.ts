@@ -31,8 +31,6 @@ export async function reportStatus(
     services: withEpochs(detail['services'], app.status?.['services']),
     migrations: withCounts(detail['migrations'], app.status?.['migrations']),
     observedGeneration: app.metadata.generation ?? 0,
-    // Tells waiting clients that this controller adopts Helm releases. Older controllers do not.
-    takesReleases: true,
     controllerVersion: version(),
     conditions: conditions.map((condition) => dated(condition, before, now)),
   };

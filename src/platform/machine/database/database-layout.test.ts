@@ -3,9 +3,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
-  readlinkSync,
   renameSync,
   rmSync,
   statSync,
@@ -15,9 +13,9 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { keepLayout, migrateLayout, moveIdentity } from './database-layout.ts';
+import { keepLayout, migrateLayout } from './database-layout.ts';
 import { openStateFolder } from '../state/open-state-folder.ts';
-import { identityFile, leaseFolder, stateFolder, type StateFolder } from '../state/state-folder.ts';
+import { leaseFolder, stateFolder, type StateFolder } from '../state/state-folder.ts';
 import { stateVersion } from '../state/state-version.ts';
 
 function put(path: string, text: string): void {
@@ -41,39 +39,34 @@ async function ofVersion1(t: TestContext, disk?: string): Promise<StateFolder> {
   await openStateFolder(state);
   put(join(state.database, 'lease', '7'), 'lease');
   put(join(state.database, 'members', 'database-2', 'data'), 'rows');
-  put(join(state.database, 'database-2.identity'), 'old server');
   return state;
 }
 
 function assertReachable(state: StateFolder): void {
   assert.equal(stateVersion(state.root), 2);
-  for (const lease of [leaseFolder(state), join(state.database, 'lease')])
-    assert.equal(read(lease, '7'), 'lease');
-  for (const members of [state.databaseMembers, join(state.database, 'members')])
-    assert.equal(read(members, 'database-2', 'data'), 'rows');
+  assert.equal(read(leaseFolder(state), '7'), 'lease');
+  assert.equal(read(state.databaseMembers, 'database-2', 'data'), 'rows');
 }
 
 test('lease and members leave the folder of the first member, and survive its removal', async (t) => {
   const state = await ofVersion1(t);
   assert.equal(read(leaseFolder(state), '7'), 'lease', 'before the migration');
-  await migrateLayout(state, false);
+  await migrateLayout(state, true);
   assertReachable(state);
   rmSync(state.database, { recursive: true });
   keepLayout(state);
   assertReachable(state);
-  assert.equal(readlinkSync(join(state.database, 'lease')), '../database-lease');
 });
 
-test('an interrupted migration is finished, also when an old agent has made the lease folder again', async (t) => {
+test('an interrupted migration is finished', async (t) => {
   const state = await ofVersion1(t);
   renameSync(join(state.database, 'lease'), state.databaseLease);
-  mkdirSync(join(state.database, 'lease'));
-  await migrateLayout(state, false);
+  await migrateLayout(state, true);
   keepLayout(state);
   assertReachable(state);
 });
 
-test('folders that a restored snapshot brings back are set aside', async (t) => {
+test('folders that a restored snapshot brings back are not used', async (t) => {
   const state = await ofVersion1(t);
   await migrateLayout(state, true);
   rmSync(state.database, { recursive: true });
@@ -82,38 +75,23 @@ test('folders that a restored snapshot brings back are set aside', async (t) => 
   await migrateLayout(state, true);
   keepLayout(state);
   assertReachable(state);
-  const [lease = '', members = ''] = readdirSync(state.database).filter((name) => name.includes('.unused-'));
-  assert.equal(read(state.database, lease, '3'), 'older lease');
-  assert.equal(read(state.database, members, 'database-2', 'data'), 'older rows');
 });
 
-test('agents of both versions see the identities of each other', async (t) => {
+test('a folder whose members are running is refused, and stays as it is', async (t) => {
   const state = await ofVersion1(t);
-  await migrateLayout(state, false);
-  const [former, place] = [join(state.database, 'database-2.identity'), identityFile(state, 'database-2')];
-  const replace = (path: string, text: string): void => {
-    put(`${path}.next`, text);
-    renameSync(`${path}.next`, path);
-  };
-  replace(former, 'restarted by the old agent');
-  assert.equal(read(place), 'restarted by the old agent');
-  moveIdentity(state, 'database-2');
-  assert.equal(read(former), 'restarted by the old agent');
-  replace(place, 'new server');
-  assert.equal(read(former), 'new server');
+  await assert.rejects(migrateLayout(state, false), { name: 'UserError', message: /holdfast down/ });
+  assert.deepEqual([stateVersion(state.root), existsSync(state.databaseLease)], [1, false]);
 });
 
-test('from another file system the lease moves once no agent runs, and the members stay', async (t) => {
+test('from another file system the lease is copied, and the members stay', async (t) => {
   const other = '/dev/shm';
   if (!existsSync(other) || statSync(other).dev === statSync(tmpdir()).dev)
     return t.skip('there is no second file system');
   const disk = temporary(t, other);
   const state = await ofVersion1(t, disk);
-  for (const isIdle of [false, true]) {
-    await migrateLayout(state, isIdle);
-    keepLayout(state);
-    assertReachable(state);
-    assert.equal(statSync(state.databaseLease).dev === statSync(disk).dev, !isIdle);
-  }
+  await migrateLayout(state, true);
+  keepLayout(state);
+  assertReachable(state);
+  assert.notEqual(statSync(state.databaseLease).dev, statSync(disk).dev);
   assert.equal(statSync(state.databaseMembers).dev, statSync(disk).dev);
 });

@@ -8,11 +8,10 @@ import { join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
-import { groupCertificate } from '../../../database/agent/account-files.ts';
+import { memberCertificate } from '../../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
 import type { AgentState } from '../../../database/agent/agent-state.ts';
 import { MemberClient } from '../../../database/agent/member-client.ts';
-import { startedWithoutTls } from '../../../database/agent/recorded-server.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
@@ -148,8 +147,7 @@ export class MachineMembers {
   }
 
   /**
-   * A primary of an earlier version does not report the members that it knows. In that case a member without data
-   * counts as new.
+   * A member is new if the primary does not know it. While there is no primary, a member without data counts as new.
    */
   #isNew(id: string): boolean {
     const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
@@ -174,8 +172,7 @@ export class MachineMembers {
   async untilSettings(digest: string): Promise<void> {
     const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(SETTINGS_TIMEOUT)]);
     const lacks = async (member: MemberSettings): Promise<boolean> => {
-      const request = { path: '/state', timeout: PROBE_TIMEOUT, certificate: undefined };
-      const { state, settings } = JSON.parse((await this.#client.get(member, request)).body) as AgentState;
+      const { state, settings } = await this.#get<AgentState>(member, '/state');
       return state === 'ready' && settings !== undefined && settings !== digest;
     };
     for (const member of this.#prepared?.members ?? [])
@@ -313,7 +310,7 @@ export class MachineMembers {
     }
     const before = this.#states.get(id)?.role;
     try {
-      const reported = await this.#stateOf(member);
+      const reported = await this.#get<MemberState>(member, '/member');
       this.#states.set(id, reported);
       if (before !== reported.role) this.#onChange();
       const state = reported.life !== undefined && reported.role !== 'down' ? 'ready' : 'unready';
@@ -324,16 +321,11 @@ export class MachineMembers {
     }
   }
 
-  async #stateOf(member: MemberSettings): Promise<MemberState> {
-    const isPlain = member.identity !== undefined && (await startedWithoutTls(member.identity));
-    const accounts = join(this.#deps.state.generated, 'database');
-    const certificate = isPlain ? undefined : await groupCertificate(accounts);
-    const { body } = await this.#client.get(member, {
-      path: '/member',
-      timeout: PROBE_TIMEOUT,
-      certificate,
-    });
-    return JSON.parse(body) as MemberState;
+  async #get<Result>(member: MemberSettings, path: string): Promise<Result> {
+    const certificate = await memberCertificate(join(this.#deps.state.generated, 'database'));
+    return JSON.parse(
+      await this.#client.get(member, { path, timeout: PROBE_TIMEOUT, certificate }),
+    ) as Result;
   }
 
   /** Only the agent is signalled, because it shuts its server down itself. */

@@ -22,7 +22,6 @@ import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { leaseFolder, type StateFolder } from '../state/state-folder.ts';
-import { moveIdentity } from './database-layout.ts';
 
 export interface ResolvedMembers {
   readonly topology: SeveralServers;
@@ -69,7 +68,6 @@ export async function startAgent(
   const { id, port, agentPort, group } = member;
   const groupPorts = group && [group.groupPort, group.transferPort];
   const { accounts, memory, members, failoverTimeout } = prepared;
-  moveIdentity(state, id);
   await table.start(
     {
       id,
@@ -160,7 +158,7 @@ function proxySocket({ sockets }: StateFolder): string {
 
 /**
  * Adds the new members to the running proxy, which keeps its connections.
- * @returns false if the proxy has to be restarted instead, such as one of an earlier release, which has no socket
+ * @returns false if the proxy has to be restarted instead
  */
 export async function growProxy(
   { table, state }: SupervisorDependencies,

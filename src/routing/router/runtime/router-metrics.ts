@@ -30,9 +30,8 @@ export async function routerMetrics(runtimeSocket: string): Promise<string> {
 function exporterMetrics(folder: string): Promise<string> {
   return readMetrics({ socketPath: exporterSocket(folder), path: EXPORTER_PATH }).catch((cause: unknown) => {
     if (errorCode(cause) !== 'ENOENT') throw cause;
-    throw new OperationError(
-      'HAProxy has not started, was started by an earlier release, or was built without its Prometheus exporter',
-      { cause },
-    );
+    throw new OperationError('HAProxy has not started, or was built without its Prometheus exporter', {
+      cause,
+    });
   });
 }

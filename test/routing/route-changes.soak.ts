@@ -1,13 +1,11 @@
-/** Sticky sessions survive the change from an earlier release's rules to the map of routes, and later changes to it. */
+/** Sticky sessions survive changes to the map of routes and to HAProxy's buffers. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { isRouteMapFile } from '../../src/routing/router/config/route-map.ts';
 import { callAll } from '../machine/support.ts';
-import { AppFolder, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
-import { checkOut, UNVERSIONED } from '../support/released.ts';
+import { AppFolder } from '../support/app-folder.ts';
 import { services } from '../support/services.ts';
 
 const USERS = Array.from({ length: 12 }, (_, index) => `user-${index}`);
@@ -22,22 +20,13 @@ routes: { /: counter, /other: counter }
 router: { port: 0 }
 `;
 
-test('users stay on their instance through the upgrade, new routes and a smaller buffer', async (t) => {
-  await using released = await checkOut(UNVERSIONED);
-  if (released === undefined)
-    return t.skip(`this clone lacks the commit ${UNVERSIONED}: git fetch --unshallow`);
+test('users stay on their instance through new routes and a smaller buffer', async () => {
   await using app = await AppFolder.create(file);
-  const earlier = (...args: string[]): Buffer =>
-    execFileSync(process.execPath, [released.program, ...args], {
-      cwd: app.path,
-      timeout: VERB_TIMEOUT_MS,
-      stdio: 'pipe',
-    });
-  earlier('up', '--detach');
+  await app.must('up', '--detach');
   const port = await app.routerPort();
   await callAll(port, USERS);
   // Half of the users now stay with the first instance by their sticky sessions alone.
-  earlier('scale', 'counter=2');
+  await app.must('scale', 'counter=2');
   const [pids, folder] = [app.pids(), join(app.path, '.holdfast', 'routing')];
   const upKeepsSessions = async (expected: number): Promise<string> => {
     await app.must('up', '--detach');
