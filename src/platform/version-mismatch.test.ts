@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clusterMismatch, controllerMismatch, UNREPORTED } from './version-mismatch.ts';
+import { clusterMismatch, compareVersions, controllerMismatch, UNREPORTED } from './version-mismatch.ts';
 
 const cli = { version: '0.9.0', code: 'aaa' };
 
@@ -52,4 +52,9 @@ test('a controller before 0.4.0 is too old on both platforms, and the remedy nam
     assert.match(mismatch.remedy, /0\.4\.0 first/);
   }
   assert.equal(controllerMismatch(cli, { version: '0.4.0', code: 'bbb' })?.isTooOld, false);
+});
+
+test('versions sort by SemVer, after anything that is not a version', () => {
+  const sorted = [UNREPORTED, '0.4.0-rc.2', '0.4.0-rc.10', '0.4.0', '0.9.1+build', '0.10.0'];
+  assert.deepEqual(sorted.toReversed().toSorted(compareVersions), sorted);
 });

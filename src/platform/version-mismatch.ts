@@ -1,4 +1,5 @@
 /** Detects and describes version differences between the CLI, the controller and the charts. Pure. */
+import { compareVersions as compareSemVer, validate } from 'compare-versions';
 import type { Build } from '../base/own-build.ts';
 
 /** The releases before 0.3.0 don't report a version. */
@@ -86,18 +87,8 @@ export function clusterMismatch(versions: ClusterVersions): VersionMismatch | un
 
 /**
  * Compares in SemVer order, and is negative when `a` is older. A pre-release precedes its release, and build metadata
- * is ignored.
+ * is ignored. What is not a version, such as a label that was edited, is older than every release.
  */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [fields(a), fields(b)];
-  return natural(left.release, right.release) || natural(left.pre, right.pre);
-}
-
-function fields(version: string): { release: string; pre: string } {
-  const [, release = '', pre] = /^([\d.]*)(?:-([^+]*))?/.exec(version) ?? [];
-  return { release, pre: pre === undefined ? '1' : `0.${pre}` };
-}
-
-function natural(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true });
+  return compareSemVer(validate(a) ? a : '0', validate(b) ? b : '0');
 }
