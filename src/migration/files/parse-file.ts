@@ -85,6 +85,10 @@ function placed(file: string, { line, message }: SplitProblem): string {
   return `${file}:${line}: ${message}`;
 }
 
+/** For MariaDB too, only LF ends a comment. */
+const ONLY_CR =
+  'has CR line endings, so its first comment would hide all that follows: save it with LF or CRLF';
+
 interface Applicable {
   readonly text: string;
   readonly notes: string[];
@@ -97,6 +101,8 @@ function applicableText(format: NamedFile['name']['format'], whole: string): App
   const nul = whole.indexOf('\0');
   const obstacles: SplitProblem[] =
     nul === -1 ? [] : [{ line: whole.slice(0, nul).split('\n').length, message: NOT_UTF8 }];
+  if (whole.trimEnd().includes('\r') && /--|#/.test(whole) && !whole.trimEnd().includes('\n'))
+    obstacles.push({ line: 1, message: ONLY_CR });
   if (format !== 'dbmate') {
     const undoing = findDownSection(whole);
     return { text: whole, notes: [], obstacles: undoing ? [...obstacles, undoing] : obstacles };

@@ -316,6 +316,14 @@ test('UTF-16 is read with a byte order mark, and reported without one', () => {
   ]);
 });
 
+test('a comment in a file with CR line endings does not hide its statements', () => {
+  assert.match(
+    problems(source('V1__x.sql', '-- a table\rCREATE TABLE t (id INT);\r')).join(),
+    /has CR line endings/,
+  );
+  assert.deepEqual(problems(source('V1__x.sql', '-- a table\r\nCREATE TABLE t (id INT);\r\n')), []);
+});
+
 test('a migration that 0.4.0 read as Windows-1252 is refused, and keeps its checksums once it is converted', () => {
   const old = Buffer.from(
     "-- Gr\xf6\xdfe\r\nINSERT INTO t VALUES ('5 \x80, \x93caf\xe9\x94');\r\n",
