@@ -50,6 +50,9 @@ test('an application started by the previous release keeps running, and this ver
   await addEntry(app, 1);
   const mismatch = 'the running controller is Holdfast 0.4.0';
   assert.ok((await app.must('status')).stderr.includes(mismatch));
+  const refused = await app.run(['scale', 'counter=3']);
+  assert.equal(refused.code, 2);
+  assert.match(refused.stderr, /from another release.*holdfast up --detach/);
 
   await app.edit('env: {', 'env: { KEY: { file: missing.txt },');
   assert.equal((await app.run(['up', '--detach'])).code, 2);

@@ -22,7 +22,7 @@ export function httpListener(server: Server): (request: IncomingMessage, respons
 export interface HttpTransport extends HttpRequest {
   /** Throws if the response comes from the wrong server. */
   readonly check?: (response: IncomingMessage) => void;
-  /** Rewords an error of the connection. */
+  /** Rewords an error that is not the method's own. */
   readonly explain?: (error: Error) => Error;
 }
 
@@ -41,7 +41,7 @@ export function overHttp({ check, explain = (error) => error, ...options }: Http
       yield* response;
     } catch (error) {
       cancel();
-      throw error instanceof OperationError ? error : explain(error as Error);
+      throw explain(error as Error);
     } finally {
       signal.removeEventListener('abort', cancel);
     }

@@ -1,8 +1,10 @@
-/** The client for the controller's HTTP API on its Unix socket. */
-import { text as readText } from 'node:stream/consumers';
-import { defined } from '../../base/defined.ts';
+/** The client for the controller's API on its Unix socket. */
+import { json } from 'node:stream/consumers';
+import { client, type Transport } from '../../base/calls/client.ts';
+import { overHttp } from '../../base/calls/http.ts';
+import { OtherRelease } from '../../base/calls/messages.ts';
+import { only } from '../../base/calls/serve.ts';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
-import { sendRequest } from '../../base/http-request.ts';
 import type { Build } from '../../base/own-build.ts';
 import type { AppStatus, MachineControl } from '../../controller/control.ts';
 
@@ -37,80 +39,59 @@ const QUESTION_TIMEOUT = 10_000;
 const CHANGE_TIMEOUT = 120_000;
 const PACE = 80;
 
+const READS = ['explain', 'history', 'metrics'] as const;
+const CHANGES = [
+  'scale',
+  'restart',
+  'steerRollouts',
+  'migrate',
+  'apply',
+  'preview',
+  'runJob',
+  'serveMetrics',
+  'end',
+] as const;
+
 /** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
 export function controlClient(path: string): MachineControl {
-  // Every release responds with these types, or with fewer of their optional fields.
-  const get = async <T>(target: string): Promise<T> =>
-    (await call(path, { method: 'GET', path: target })) as T;
-  const post = async <T = AppStatus | null>(target: string, body: object = {}): Promise<T> =>
-    (await call(path, { method: 'POST', path: target, body })) as T;
   return {
     pace: PACE,
-    status: async (detail = 'brief') =>
-      (await get<AppStatus | null>(detail === 'full' ? '/status?full' : '/status')) ?? undefined,
-    explain({ key, service, changes }) {
-      const query = new URLSearchParams({ key, ...defined({ service }) });
-      for (const change of changes) query.append('if', change);
-      return get(`/explain?${query.toString()}`);
-    },
-    scale: async (counts) => (await post('/scale', { counts })) ?? undefined,
-    restart: async (service, isRelease) => (await post('/restart', { service, isRelease })) ?? undefined,
-    steerRollouts: (requests) => post('/rollouts', requests),
-    migrate: async () => (await post('/migrate')) ?? undefined,
-    apply: async (shell) => (await post('/apply', { shell })) ?? undefined,
-    preview: (shell) => post('/preview', { shell }),
-    history: () => get('/history'),
-    runJob: (name) => post('/run-job', { name }),
-    metrics: () => get('/metrics'),
-    serveMetrics: () => post('/serve-metrics'),
-    end: async () => void (await post('/end')),
+    status: async (detail) =>
+      (await read<AppStatus | null>(path, detail === 'full' ? '/status?full' : '/status')) ?? undefined,
+    ...only(client<MachineControl>(transport(path, QUESTION_TIMEOUT)), READS),
+    ...only(client<MachineControl>(transport(path, CHANGE_TIMEOUT)), CHANGES),
   };
 }
 
 /**
- * Returns the controller's build, or undefined for a controller before 0.3.0, which lacks the route.
+ * Returns the controller's build, or undefined for a controller before 0.3.0, which lacks the resource.
  * @param timeout in ms
  */
-export async function controllerBuild(path: string, timeout = QUESTION_TIMEOUT): Promise<Build | undefined> {
-  const response = await exchange(path, { method: 'GET', path: '/version', timeout });
-  return response.status === 404 ? undefined : (resultOf(response) as Build);
+export function controllerBuild(path: string, timeout?: number): Promise<Build | undefined> {
+  return read<Build>(path, '/version', timeout).catch((error: unknown) => {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  });
 }
 
-async function call(socketPath: string, sent: Exchange): Promise<unknown> {
-  return resultOf(await exchange(socketPath, sent));
+/** Every release responds with these types, or with fewer of their optional fields. */
+async function read<Value>(socketPath: string, path: string, timeout = QUESTION_TIMEOUT): Promise<Value> {
+  const get = transport(socketPath, timeout, { method: 'GET', path });
+  return (await json(get('', new AbortController().signal))) as Value;
 }
 
-function resultOf({ status, text }: { status: number; text: string }): unknown {
-  if (status === 404)
-    throw new UserError('the running controller does not know this command; see: holdfast doctor');
-  const answer: unknown = JSON.parse(text);
-  if (status < 400) return answer;
-  const { error, kind } = answer as { error?: string; kind?: string };
-  const message = error ?? `the controller responded with ${status}`;
-  throw kind === 'user' ? new UserError(message) : new OperationError(message);
-}
-
-interface Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly body?: unknown;
-  readonly timeout?: number;
-}
-
-async function exchange(
-  socketPath: string,
-  { method, path, body, timeout = method === 'GET' ? QUESTION_TIMEOUT : CHANGE_TIMEOUT }: Exchange,
-): Promise<{ status: number; text: string }> {
-  const content =
-    body === undefined ? {} : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+function transport(socketPath: string, timeout: number, request = {}): Transport {
   const timeoutMessage = `no response within ${timeout / 1000} s`;
   // Connections are not reused, because the controller may close an idle one or be replaced between requests.
-  return sendRequest({ socketPath, method, path, timeout, timeoutMessage, agent: false, ...content })
-    .then(async (response) => ({ status: response.statusCode ?? 0, text: await readText(response) }))
-    .catch((error: Error) => Promise.reject(describe(error)));
+  return overHttp({ socketPath, timeout, timeoutMessage, agent: false, explain: describe, ...request });
 }
 
 function describe(error: Error): Error {
+  if (error instanceof OtherRelease)
+    return new UserError(
+      'the running controller is from another release; replace it first: holdfast up --detach',
+    );
+  if (error instanceof OperationError) return error;
   const code = errorCode(error);
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || code === 'ENOTDIR')
     return new NotRunning('not running');
