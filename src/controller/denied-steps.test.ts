@@ -68,7 +68,7 @@ function round(
       confirm: () => Promise.resolve(),
     },
     store: {
-      load: () => Promise.resolve({ inForce: APP, scale: {}, restarts: {} }),
+      load: () => Promise.resolve({ active: APP, scale: {}, restarts: {} }),
       save: () => Promise.resolve(),
     },
     latest: APP,

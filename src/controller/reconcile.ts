@@ -238,7 +238,7 @@ function prepared<P extends ResolvedApp>(
   settings: ControllerState,
 ): PreparedVersions<P> {
   const attempted = app instanceof UserError ? app : attempt(platform, app);
-  const active = usable(platform, settings.inForce);
+  const active = usable(platform, settings.active);
   const desired = attempted instanceof UserError ? active : attempted;
   const problem =
     attempted instanceof UserError
@@ -294,7 +294,7 @@ function settingsAfter(
       const { contracting, ...others } = kept;
       return {
         ...(contracting === latest.migrationSet ? kept : others),
-        inForce: latest.app,
+        active: latest.app,
         replica: step.replica,
         canaries:
           (step.replica ?? settings.replica) === undefined
@@ -311,7 +311,7 @@ function settingsAfter(
       return {
         ...kept,
         canaries: withdrawnCanaries(desired, step.reason),
-        ...defined({ inForce: accepted?.app, refused: active === latest ? step.reason : undefined }),
+        ...defined({ active: accepted?.app, refused: active === latest ? step.reason : undefined }),
       };
   }
 }

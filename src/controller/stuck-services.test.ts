@@ -51,7 +51,7 @@ async function stuckOf(isActive: boolean, over: Partial<Observation> = {}): Prom
       confirm: () => Promise.resolve(),
     },
     store: {
-      load: () => Promise.resolve({ ...(isActive ? { inForce: APP } : {}), scale: {}, restarts: {} }),
+      load: () => Promise.resolve({ ...(isActive ? { active: APP } : {}), scale: {}, restarts: {} }),
       save: () => Promise.resolve(),
     },
     latest: APP,

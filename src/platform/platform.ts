@@ -94,7 +94,7 @@ export class SecretIsMissing extends UserError {}
 /** The state that the controller persists across its own restarts. */
 export interface ControllerState {
   /** The active application. */
-  readonly inForce?: App;
+  readonly active?: App;
   /** The active application's `ResolvedApp.contract`. */
   readonly contract?: string;
   /** Kubernetes only: the last known good application, and the reason why the desired one was rolled back. */

@@ -11,12 +11,12 @@ import { generatedNames } from '../backup/saved-secrets.ts';
 
 /** It is only a warning, because deleting a value is also the way to get a new one. */
 export async function lostSecretsWarning(state: StateFolder): Promise<string | undefined> {
-  const { inForce } = await fileStateStore(state)
+  const { active } = await fileStateStore(state)
     .load()
-    .catch(() => ({ inForce: undefined }));
-  if (inForce?.backup === undefined || !hasData(state) || existsSync(backupFiles(state).original))
+    .catch(() => ({ active: undefined }));
+  if (active?.backup === undefined || !hasData(state) || existsSync(backupFiles(state).original))
     return undefined;
-  const lost = generatedNames(inForce).filter(
+  const lost = generatedNames(active).filter(
     (name) => !existsSync(join(state.generated, name.replace('.', '/'))),
   );
   const hasKey = existsSync(keyFiles(state).seed);

@@ -29,10 +29,10 @@ export async function keepPrivate({ app, cwd }: Target, { kind, path }: Output):
   if (!existsSync(state.routing)) return;
   if (kind === 'dump' && basename(path).includes('.'))
     return hideFromRouter(state, { kind, paths: [partialPath(path), path] });
-  const { inForce } = await fileStateStore(state).load();
+  const { active } = await fileStateStore(state).load();
   const served = [
     located.folder,
-    ...(inForce?.services ?? []).map((one) => workingFolder(one, located.folder)),
+    ...(active?.services ?? []).map((one) => workingFolder(one, located.folder)),
   ]
     .toSorted((a, b) => a.length - b.length)
     .find((folder) => path.startsWith(`${folder}/`));

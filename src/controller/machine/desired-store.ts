@@ -68,10 +68,10 @@ export class DesiredStore<P extends ResolvedApp> {
   /** Loads the stored settings and the active version. */
   async open(): Promise<void> {
     this.#settings = await this.#store.load();
-    const { inForce, restarts, contract } = this.#settings;
-    if (inForce === undefined) return;
+    const { active, restarts, contract } = this.#settings;
+    if (active === undefined) return;
     try {
-      this.#active = await this.#platform.prepare(inForce, restarts, { contract });
+      this.#active = await this.#platform.prepare(active, restarts, { contract });
     } catch (error) {
       // The active version needs something that is gone. If the desired file needs it too, the error is reported for
       // that file.
@@ -133,7 +133,7 @@ export class DesiredStore<P extends ResolvedApp> {
       const { contract: _, replica: __, ...settings } = this.#settings;
       await this.#save({
         ...settings,
-        inForce: desired.app,
+        active: desired.app,
         ...defined({ contract: desired.contract }),
         ...(replica === undefined ? this.canariesWith(desired) : { replica, canaries: {} }),
       });

@@ -16,13 +16,13 @@ function app(max: number, names: readonly string[] = ['pages', 'shop']): App {
 const settings = { restarts: {}, scale: { pages: 3, shop: 4 } };
 
 test("a manual instance count holds until the file changes that service's scale", () => {
-  const inForce = app(5);
-  assert.deepEqual(keptScale({ ...settings, inForce }, app(5)), { pages: 3, shop: 4 });
-  assert.deepEqual(keptScale({ ...settings, inForce }, app(6)), {});
-  assert.deepEqual(keptScale({ ...settings, inForce }, app(5, ['pages'])), { pages: 3 });
+  const active = app(5);
+  assert.deepEqual(keptScale({ ...settings, active }, app(5)), { pages: 3, shop: 4 });
+  assert.deepEqual(keptScale({ ...settings, active }, app(6)), {});
+  assert.deepEqual(keptScale({ ...settings, active }, app(5, ['pages'])), { pages: 3 });
 });
 
 test("a manual count outside the file's bounds is dropped", () => {
-  const inForce = app(3);
-  assert.deepEqual(keptScale({ ...settings, inForce }, app(3)), { pages: 3 });
+  const active = app(3);
+  assert.deepEqual(keptScale({ ...settings, active }, app(3)), { pages: 3 });
 });

@@ -4,8 +4,8 @@ import type { ControllerState } from '../../platform/platform.ts';
 /**
  * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.
  */
-export function keptScale({ inForce, scale }: ControllerState, app: App): ControllerState['scale'] {
-  const before = new Map(inForce?.services.map(({ name, instances }) => [name, instances]));
+export function keptScale({ active, scale }: ControllerState, app: App): ControllerState['scale'] {
+  const before = new Map(active?.services.map(({ name, instances }) => [name, instances]));
   const after = new Map(app.services.map(({ name, instances }) => [name, instances]));
   const kept = Object.entries(scale).filter(([name, count]) => {
     const [was, now] = [before.get(name), after.get(name)];

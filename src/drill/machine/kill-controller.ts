@@ -70,9 +70,8 @@ async function changeBy(
   { file, folder, state, control }: ControlledApp,
 ): Promise<string | undefined> {
   const { app } = await loadApp(file, folder);
-  const { inForce } = await fileStateStore(state).load();
+  const { active } = await fileStateStore(state).load();
   return (
-    changeByStart({ app, active: inForce, shell }) ??
-    changeByPlan(await control.preview(shellValues({ app, shell })))
+    changeByStart({ app, active, shell }) ?? changeByPlan(await control.preview(shellValues({ app, shell })))
   );
 }

@@ -85,9 +85,9 @@ export async function reconcileInputs(
     now: shared.now,
     parse: computed.app,
   });
-  const { scale, restarts, inForce, accepted, canaries } = await store.load();
-  const apps = [app, inForce, accepted].filter((known) => known !== undefined);
-  const current = app ?? inForce;
+  const { scale, restarts, active, accepted, canaries } = await store.load();
+  const apps = [app, active, accepted].filter((known) => known !== undefined);
+  const current = app ?? active;
   const agent = agents?.of(key, singlePod(current, view, namespace));
   const platform = new ClusterPlatform({
     client,
@@ -96,7 +96,7 @@ export async function reconcileInputs(
     ...shared,
     scale,
     restarts,
-    active: inForce,
+    active,
     accepted,
     canaries,
     userSecrets: await userSecrets(client, apps, namespace),
@@ -116,7 +116,7 @@ export async function reconcileInputs(
     images: shared.images,
     now: shared.now(),
   };
-  const record = { ...known, memory: defined({ inForce, accepted }), stamp: agent?.stamp };
+  const record = { ...known, memory: defined({ active, accepted }), stamp: agent?.stamp };
   const deleteData = object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true';
   const retries = podRetries(view.of<Deployment>('Deployment', known), known.now);
   const upkeep = [

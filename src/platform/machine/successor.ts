@@ -25,13 +25,13 @@ export async function inheritedShell(
 
 /** Returns the `from` values by shell variable. The newest instance has the latest value. */
 async function valuesInUse(state: StateFolder): Promise<Record<string, string>> {
-  const { inForce } = await fileStateStore(state).load();
+  const { active } = await fileStateStore(state).load();
   const running = (await ownRunningProcesses(state)).toSorted(
     (a, b) => a.record.startedAt - b.record.startedAt,
   );
-  const external = inForce?.database?.topology === 'external' ? { DATABASE_URL: inForce.database.url } : {};
+  const external = active?.database?.topology === 'external' ? { DATABASE_URL: active.database.url } : {};
   const pairs = running.flatMap(({ record, pid }) => {
-    const service = inForce?.services.find(({ name }) => name === record.service);
+    const service = active?.services.find(({ name }) => name === record.service);
     if (service === undefined) return [];
     const env = environmentOf(pid);
     return Object.entries({ ...service.env, ...external }).flatMap(([name, source]): [string, string][] => {

@@ -56,15 +56,15 @@ test('without a record, the App’s state and status show that the database has 
   const status = { database: { topology: 'single', state: 'ready' } };
   for (const more of [
     { memory: { accepted: app } },
-    { memory: { inForce: app } },
+    { memory: { active: app } },
     { object: object('App', 'shop', { status }) as AppObject },
   ])
     assert.deepEqual(written([], more), EXISTED);
-  assert.equal(written([stored(null)], { memory: { inForce: app } }), undefined);
+  assert.equal(written([stored(null)], { memory: { active: app } }), undefined);
 });
 
 test('a database stays new until it has been ready, also when its services were ready first', () => {
-  const memory = { inForce: app, accepted: app };
+  const memory = { active: app, accepted: app };
   const reported = (state: string): AppObject =>
     object('App', 'shop', { status: { database: { topology: 'single', state } } }) as AppObject;
   assert.equal(written([stored(null)], { memory, object: reported('starting') }), undefined);

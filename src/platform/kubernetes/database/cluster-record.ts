@@ -23,7 +23,7 @@ import { leaseOf, presentMembers } from '../observe/observe-members.ts';
 export interface RecordInput extends AppRef {
   readonly view: ClusterView;
   readonly object: AppObject;
-  readonly memory: Pick<ControllerState, 'inForce' | 'accepted'>;
+  readonly memory: Pick<ControllerState, 'active' | 'accepted'>;
   /** The stamp that the agent of a single-server database has reported. */
   readonly stamp: DataStamp | undefined;
 }
@@ -107,12 +107,12 @@ function isReady({ view, namespace }: RecordInput, name: string): boolean {
  * deleted.
  */
 function appHadDatabase(input: RecordInput): boolean {
-  const { accepted, inForce } = input.memory;
+  const { accepted, active } = input.memory;
   if (hasOwnDatabase(accepted) || wasReady(input)) return true;
   // A spec that has just switched from an external database can be active before its own server has run, but in that
   // case a record exists.
   return (
-    recordMap(input.view, input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined
+    recordMap(input.view, input) === undefined && hasOwnDatabase(active) && active?.migrations !== undefined
   );
 }
 

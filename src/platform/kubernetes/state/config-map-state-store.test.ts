@@ -59,7 +59,7 @@ class Desk {
   }
 
   /** Saves the desired application under a key, and returns what the next reconciliation loads. */
-  async save(object: AppObject, key: 'inForce' | 'accepted'): Promise<ControllerState> {
+  async save(object: AppObject, key: 'active' | 'accepted'): Promise<ControllerState> {
     const { store, desired } = this.store(object);
     await store.save({ ...(await store.load()), [key]: desired });
     return this.load(object);
@@ -70,22 +70,22 @@ test('saved state is loaded by the next reconciliation as the same application',
   const desk = new Desk();
   const [one, two] = [appFromData(spec(1)), appFromData(spec(2))];
   assert.deepEqual(await desk.load(app(1)), { scale: {}, restarts: {} });
-  assert.deepEqual((await desk.save(app(1), 'inForce')).inForce, one);
+  assert.deepEqual((await desk.save(app(1), 'active')).active, one);
   await desk.save(app(1), 'accepted');
   const after = await desk.load(app(2));
-  assert.deepEqual([after.inForce, after.accepted], [one, one]);
-  assert.equal(after.inForce, after.accepted, 'one spec is one value');
+  assert.deepEqual([after.active, after.accepted], [one, one]);
+  assert.equal(after.active, after.accepted, 'one spec is one value');
   const { store, desired } = desk.store(app(1));
-  assert.equal((await store.load()).inForce, desired, 'also when it is what is wanted');
-  const next = await desk.save(app(2), 'inForce');
-  assert.deepEqual([next.inForce, next.accepted], [two, one]);
+  assert.equal((await store.load()).active, desired, 'also when it is what is wanted');
+  const next = await desk.save(app(2), 'active');
+  assert.deepEqual([next.active, next.accepted], [two, one]);
 });
 
 test('every save has the version that it was decided on as its precondition', async () => {
   const desk = new Desk();
-  await desk.save(app(1), 'inForce');
+  await desk.save(app(1), 'active');
   await desk.save(app(1), 'accepted');
-  await desk.save(app(2), 'inForce');
+  await desk.save(app(2), 'active');
   assert.deepEqual(desk.sent, ['create new', 'replace 1', 'replace 2']);
 });
 
@@ -121,7 +121,7 @@ async function afterReleases(count: number, specOf: (number: number) => object):
   const desk = new Desk();
   for (let number = 1; number <= count; number += 1) {
     const object = { ...app(number), spec: specOf(number) };
-    await desk.save(object, 'inForce');
+    await desk.save(object, 'active');
     assert.deepEqual((await desk.save(object, 'accepted')).accepted, appFromData(specOf(number)));
     const kept = Object.values(desk.memory?.data ?? {}).join('');
     assert.ok(Buffer.byteLength(kept) < 1_024 ** 2, `release ${String(number)}: ${String(kept.length)}`);
@@ -191,8 +191,8 @@ test('corrupt state counts as empty and blocks nothing', async () => {
         data: written,
       };
       const object = app(1, { 'holdfast.dev/scale': scale, 'holdfast.dev/restarts': restarts });
-      const { inForce, accepted } = await desk.load(object);
-      assert.deepEqual([inForce, accepted], [undefined, undefined]);
+      const { active, accepted } = await desk.load(object);
+      assert.deepEqual([active, accepted], [undefined, undefined]);
       assert.deepEqual((await desk.save(object, 'accepted')).accepted, appFromData(spec(1)));
       assert.ok(Object.values(scaleOf(object, [appFromData(spec(1))])).every(Number.isInteger));
       assert.equal(typeof restartsOf(object), 'object');
@@ -213,12 +213,12 @@ test('a scale override lasts until the file changes that service’s bounds', ()
 test('a scale override lasts while new bounds are desired but the old ones are active', async () => {
   const desk = new Desk();
   const wish = { 'holdfast.dev/scale': JSON.stringify({ web: { count: 4, min: 2, max: 5 } }) };
-  await desk.save(app(1, wish), 'inForce');
+  await desk.save(app(1, wish), 'active');
   const instances = { min: 1, max: 9 };
   const next: AppObject = {
     ...app(2, wish),
     spec: { name: 'shop', services: { web: { image: 'web:2', instances } } },
   };
   assert.deepEqual((await desk.load(next)).scale, { web: 4 });
-  assert.deepEqual((await desk.save(next, 'inForce')).scale, {});
+  assert.deepEqual((await desk.save(next, 'active')).scale, {});
 });

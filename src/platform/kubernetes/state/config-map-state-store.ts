@@ -63,7 +63,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       | undefined;
     const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
     return Promise.resolve({
-      ...(active === undefined ? {} : { inForce: active }),
+      ...(active === undefined ? {} : { active }),
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
@@ -78,7 +78,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
     });
   }
 
-  async save({ inForce, accepted, refused, contracting, canaries, replica }: ControllerState): Promise<void> {
+  async save({ active, accepted, refused, contracting, canaries, replica }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -86,7 +86,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const isNew = last !== undefined && digest(last) !== digest(before.at(-1)?.spec ?? null);
     const history = isNew ? [...before, { at: new Date(now()).toISOString(), spec: last }] : before;
     const entries = {
-      ...this.#written('inForce', inForce),
+      ...this.#written('inForce', active),
       ...this.#written('accepted', accepted),
       ...defined({
         contracting: JSON.stringify(contracting),

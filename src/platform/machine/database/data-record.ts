@@ -54,7 +54,7 @@ export class MachineDataRecord implements RecordStore {
   async adopt(): Promise<void> {
     const state = this.#state;
     if (stateVersion(state.root) === STATE_VERSION || existsSync(state.databaseRecord)) return;
-    const { topology = 'external' } = (await fileStateStore(state).load()).inForce?.database ?? {};
+    const { topology = 'external' } = (await fileStateStore(state).load()).active?.database ?? {};
     const hasRun = topology !== 'external' || this.#traces(await leaseIn(state)) !== undefined;
     if (hasRun || (await storedData(state.database)).hasData) await this.write(EXISTED);
   }

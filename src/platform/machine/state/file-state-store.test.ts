@@ -7,7 +7,7 @@ import type { App } from '../../../app/model.ts';
 import { fileStateStore } from './file-state-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
-const inForce = { name: 'shop' } as App;
+const active = { name: 'shop' } as App;
 const kept = { scale: { login: 3 }, restarts: { login: 1 } };
 
 test('saved state is loaded, but an application in another model version is ignored', async () => {
@@ -17,8 +17,8 @@ test('saved state is loaded, but an application in another model version is igno
   const settings = join(folder, 'settings.json');
   const store = fileStateStore({ settings } as StateFolder);
   assert.deepEqual(await store.load(), { scale: {}, restarts: {} });
-  await store.save({ ...kept, inForce });
-  assert.deepEqual(await store.load(), { ...kept, inForce });
-  await writeFile(settings, JSON.stringify({ ...kept, inForce }));
+  await store.save({ ...kept, active });
+  assert.deepEqual(await store.load(), { ...kept, active });
+  await writeFile(settings, JSON.stringify({ ...kept, inForce: active }));
   assert.deepEqual(await store.load(), kept);
 });

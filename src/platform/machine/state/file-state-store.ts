@@ -10,7 +10,9 @@ import type { StateFolder } from './state-folder.ts';
  */
 const SHAPE = 3;
 
-interface Stored extends ControllerState {
+interface Stored extends Omit<ControllerState, 'active'> {
+  /** The stored name of `active`. */
+  readonly inForce?: ControllerState['active'];
   readonly shape?: number;
 }
 
@@ -22,13 +24,14 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
       try {
         // Only this program writes the file, and only at this state version, so it is not validated.
         const { shape, inForce, ...settings } = JSON.parse(text) as Stored;
-        return shape === SHAPE && inForce !== undefined ? { ...settings, inForce } : settings;
+        return shape === SHAPE && inForce !== undefined ? { ...settings, active: inForce } : settings;
       } catch (error) {
         throw new OperationError(`${state.settings} can't be read; remove it and start again`, {
           cause: error,
         });
       }
     },
-    save: (settings) => writeJson(state.settings, { ...settings, shape: SHAPE } satisfies Stored),
+    save: ({ active, ...settings }) =>
+      writeJson(state.settings, { ...settings, inForce: active, shape: SHAPE } satisfies Stored),
   };
 }
