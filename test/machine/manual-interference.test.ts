@@ -77,7 +77,7 @@ test('an instance that cannot be spawned is reported, and the rest can be stoppe
   await other.edit('big.txt', 'zero.txt');
   const zero = await other.run(['up', '--detach']);
   assert.equal(zero.code, 2);
-  assert.match(zero.stderr, /services\.web\.env\.BIG.*zero byte/);
+  assert.match(zero.stderr, /services\.web\.env\.BIG.*is not UTF-8 text/);
   assert.doesNotMatch(zero.stderr, /secret/);
 });
 
