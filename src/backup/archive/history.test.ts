@@ -53,6 +53,8 @@ class Story {
     const about = { position: this.#position, time: this.now + offset, size: events.length };
     return {
       kind: 'batch',
+      writes: 1,
+      migrations: 0,
       ...about,
       server: { id: 'database' },
       format: FORMAT.toString('base64'),
