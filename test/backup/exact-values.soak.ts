@@ -52,7 +52,7 @@ test('a restore that has to replay a dependent statement says so, and the points
   for (const { pid } of app.processes().filter(({ id }) => id === 'backup')) killNow(pid);
   await write(app, ADD_TOKEN.replace('ADD', `COMMENT '${'x'.repeat(1_500)}', ADD`));
   await until(
-    () => 'the status names the table',
+    'the status names the table',
     async () => (await app.status()).backup?.inexact?.table === 'orders',
   );
   assertRefused(
@@ -119,27 +119,26 @@ test('a replay follows the settings from a base backup to its target, whatever t
   assert.match(await write(app, facts), /^Compact,Redundant ENABLED/);
 });
 
-for (const topology of ['replication', 'galera'])
-  test(`${topology}: the archive has the primary's values when up returns, and those of the next primary after a failover`, async () => {
-    await using app = await createShop({ database: `topology: ${topology}` });
-    await start(app);
-    await untilRedundant(app);
-    await order(app, 1);
-    await app.write('migrations/V2__token.sql', `${ADD_TOKEN};\n`);
-    await must(app, 'up', '--detach');
-    await untilExact(app);
-    await must(app, 'restore', '--to', 'latest', '--table', 'orders', '--as', 'first');
-    assert.equal(await tokensIn(app, 'first'), await tokensIn(app));
+test("the archive has the primary's values when up returns, and those of the next primary after a failover", async () => {
+  await using app = await createShop({ database: 'topology: replication' });
+  await start(app);
+  await untilRedundant(app);
+  await order(app, 1);
+  await app.write('migrations/V2__token.sql', `${ADD_TOKEN};\n`);
+  await must(app, 'up', '--detach');
+  await untilExact(app);
+  await must(app, 'restore', '--to', 'latest', '--table', 'orders', '--as', 'first');
+  assert.equal(await tokensIn(app, 'first'), await tokensIn(app));
 
-    await untilRedundant(app);
-    const { lastBase } = await json<BackupStatus>(app, 'backup', 'status');
-    const { id } = (await membersOf(app)).find(({ role }) => role === 'primary') ?? {};
-    for (const { pid } of app.processes().filter((one) => one.id === id)) killNow(pid);
-    await until(
-      () => 'the new primary has a base backup',
-      async () => ((await app.status()).backup?.lastBase ?? 0) > (lastBase ?? 0) + 1_000,
-    );
-    await idsIn(app);
-    await must(app, 'restore', '--to', 'latest', '--table', 'orders', '--as', 'second');
-    assert.equal(await tokensIn(app, 'second'), await tokensIn(app));
-  });
+  await untilRedundant(app);
+  const { lastBase } = await json<BackupStatus>(app, 'backup', 'status');
+  const { id } = (await membersOf(app)).find(({ role }) => role === 'primary') ?? {};
+  for (const { pid } of app.processes().filter((one) => one.id === id)) killNow(pid);
+  await until(
+    'the new primary has a base backup',
+    async () => ((await app.status()).backup?.lastBase ?? 0) > (lastBase ?? 0) + 1_000,
+  );
+  await idsIn(app);
+  await must(app, 'restore', '--to', 'latest', '--table', 'orders', '--as', 'second');
+  assert.equal(await tokensIn(app, 'second'), await tokensIn(app));
+});

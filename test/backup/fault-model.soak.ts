@@ -45,7 +45,7 @@ test('a store that refuses writes can be restored from, and is continued when it
   await order(app, 3);
   s3.behaviour = 'correct';
   await until(
-    () => 'the restored database has a base backup',
+    'the restored database has a base backup',
     async () => (await json<{ windows: unknown[] }>(app, 'backup', 'list')).windows.length === 2,
   );
   await mark(app);
@@ -95,7 +95,7 @@ test('a restore reads few of the later entries, and still counts their writes an
   assert.equal(await write(app, 'SELECT COUNT(*), COUNT(payload) FROM holdfast_ledger_item'), '1 0');
 });
 
-test('a migration among the later entries that are not read is held all the same', async () => {
+test('a migration among the later entries that are not read is held all the same, until migrate resume', async () => {
   await using app = await createShop();
   await start(app);
   const time = await mark(app);
@@ -105,7 +105,11 @@ test('a migration among the later entries that are not read is held all the same
   await must(app, 'up', '--detach');
   await mark(app);
   await must(app, 'restore', '--to', time, '--yes');
+  assertRefused(await app.run(['status']), 1, /V2__drop.sql is held/);
+  await must(app, 'down');
   assertRefused(await app.run(['up', '--detach']), 1, /V2__drop.sql is held/);
+  await must(app, 'migrate', 'resume');
+  assert.equal(await write(app, "SHOW TABLES LIKE 'orders'"), '');
 });
 
 test('later damage blocks neither a restore nor its undo, and replaced data stays until the archive has a copy', async () => {

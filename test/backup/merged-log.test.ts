@@ -51,7 +51,7 @@ test('the backup process merges old entries, and a restore reads them', async ()
   await age(new Archive(new FolderStore(folder), { identities, recipients }));
   await start(app);
   await until(
-    () => 'the first entries are merged',
+    'the first entries are merged',
     () => existsSync(join(folder, mergedName(1))) && !existsSync(join(folder, entryName(RANGE_ENTRIES))),
   );
   await must(app, 'restore', '--to', time, '--table', 'orders');

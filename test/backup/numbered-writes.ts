@@ -66,7 +66,7 @@ export class NumberedWrites extends LoadLoop {
   async goOn(count = 30): Promise<void> {
     const before = this.writes.length;
     const isDone = (): boolean => this.writes.slice(before).filter(({ gtid }) => gtid).length >= count;
-    await until(() => 'rows are written', isDone);
+    await until('rows are written', isDone);
   }
 
   async #write(): Promise<void> {

@@ -19,12 +19,7 @@ import { createShop, idsIn, json, must, start, untilBackup } from './shop.ts';
 
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const POINTS = Number(process.env['HOLDFAST_RESTORES'] ?? 20);
-const DATABASES = [
-  'topology: single',
-  'topology: replication',
-  'topology: galera',
-  'topology: galera, writers: all',
-];
+const DATABASES = ['topology: single', 'topology: replication', 'topology: galera, writers: all'];
 
 const rowsOf = async (app: AppFolder, table?: string): Promise<Set<number>> =>
   new Set((await idsIn(app, table)).split(',').filter(Boolean).map(Number));
@@ -159,7 +154,7 @@ test('a write that a failover discards is in the archive of a naive archiver, an
     const { id: last, sentAt, gtid } = client.writes.at(-1) ?? assert.fail();
     return gtid === undefined && Date.now() - sentAt > 1_000 && seen.includes(`VALUES (${last}, '')`);
   };
-  await until(() => 'a write waits for the frozen standby', isWaiting);
+  await until('a write waits for the frozen standby', isWaiting);
   const time = await service.flush();
   over.abort();
   await running;

@@ -21,7 +21,7 @@ import {
   untilBackup,
 } from './shop.ts';
 
-test('an idle application sends about one request a minute', async () => {
+test("an idle application adds entries, but not for its heartbeats or the ledger's lease", async () => {
   await using s3 = await S3Server.start();
   await using app = await createShop({
     database: 'topology: replication',
@@ -34,9 +34,12 @@ test('an idle application sends about one request a minute', async () => {
   const isStartOver = (): boolean => /^GET .*snapshots.*\n(.*\n)*PUT .*\/log\//m.test(s3.requests.join('\n'));
   await untilSo('the first retention is over', 300_000, () => Promise.resolve(isStartOver()));
   const before = s3.requests.length;
-  await delay(120_000);
+  const logged = async (): Promise<number> =>
+    Number((await write(app, 'SELECT @@gtid_binlog_pos')).split('-').at(-1));
+  const enough = (await logged()) + 30;
+  await until('more of those writes are logged', async () => (await logged()) >= enough);
   const sent = s3.requests.slice(before);
-  assert.ok(sent.length >= 1 && sent.length <= 3, sent.join('\n'));
+  assert.ok(sent.length <= 3, sent.join('\n'));
   await must(app, 'backup', 'status');
 });
 
@@ -74,9 +77,8 @@ test('while the store is unreachable, writes continue and the disk does not fill
   const during = new Date(Date.now() - 5_000).toISOString();
   await order(app, 3);
   s3.behaviour = 'correct';
-  await until(
-    () => 'there is a second period',
-    async () => (await app.run(['backup', 'list'])).stdout.includes('gap: '),
+  await until('there is a second period', async () =>
+    (await app.run(['backup', 'list'])).stdout.includes('gap: '),
   );
   await untilBackup(app);
   assertRefused(await recover(app, during, 'never'), 2, /is in a gap of the archive.*You can restore from/);

@@ -81,10 +81,19 @@ test('an empty database is not started beside a backup, or while the store does 
   assert.equal(await idsIn(app), '');
 });
 
-test("a single server's data directory is lost", async () => {
+test("a single server's data directory is lost while it runs, and while it is stopped", async () => {
   await using app = await createShop();
   await start(app);
   await order(app, 1);
+  await mark(app);
+  remove(join(app.state.database, 'data'));
+  await until('the status names the restore', async () =>
+    (await app.run(['status'])).stdout.includes('holdfast restore'),
+  );
+  await followAdvice(app, await app.run(['status']));
+  assert.equal(await idsIn(app), '1');
+
+  await untilBackup(app);
   await must(app, 'down');
   remove(join(app.state.database, 'data'));
   await followAdvice(app, await app.run(['up', '--detach']));
@@ -96,20 +105,6 @@ test("a single server's data directory is lost", async () => {
   await must(app, 'down');
   remove(app.state.database, app.state.databaseRecord);
   await followAdvice(app, await app.run(['up', '--detach']));
-  assert.equal(await idsIn(app), '1');
-});
-
-test('the data directory is lost under a running server', async () => {
-  await using app = await createShop();
-  await start(app);
-  await order(app, 1);
-  await mark(app);
-  remove(join(app.state.database, 'data'));
-  await until(
-    () => 'the status names the restore',
-    async () => (await app.run(['status'])).stdout.includes('holdfast restore'),
-  );
-  await followAdvice(app, await app.run(['status']));
   assert.equal(await idsIn(app), '1');
 });
 
@@ -148,20 +143,36 @@ test('generated secrets and the backup key are lost, and come back without touch
   await must(app, 'ledger', 'append', 'notes', '--key', 'a');
 });
 
-test('a key that is found later recovers the secrets, and the installation opens those of both', async () => {
+test('the data comes back without the key, the secrets once it is found, and the installation opens those of both', async () => {
   await using app = await createShop();
   await start(app);
   await saveKey(app);
   const original = await greetingOf(app);
   await loseMachine(app);
+  assertRefused(
+    await app.run(['restore', '--from', '../backups']),
+    2,
+    /No key opens the backup's secrets[^]*add --yes/,
+  );
+  assertRefused(await app.run(['restore', '--from', '../nothing']), 2, /there is no backup in/);
+  await app.write('migrations/V2__more.sql', 'CREATE TABLE more (id INT PRIMARY KEY);\n');
   await must(app, ...FROM);
+  assert.equal(await idsIn(app, 'more'), '', 'a migration that has never run is not held');
+  assert.notEqual(await greetingOf(app), original);
   await untilBackup(app);
+  await must(app, 'backup', 'verify');
   await order(app, 1);
   const [interim, time] = [await greetingOf(app), await mark(app)];
   await must(app, 'restore', '--secrets', ...WITH_KEY, '--yes');
   assert.deepEqual([await greetingOf(app), await idsIn(app)], [original, '1']);
   await mark(app);
   await loseMachine(app);
+  // With the key, even holdfast.yaml comes back, and a Windows editor does the key no harm.
+  remove(join(app.path, 'holdfast.yaml'));
+  await app.write(
+    'key.txt',
+    `\ufeff${readFileSync(join(app.path, 'key.txt'), 'utf8').replaceAll('\n', '\r\n')}`,
+  );
   await must(app, ...FROM, ...WITH_KEY, '--to', time);
   assert.equal(await greetingOf(app), interim);
 });
@@ -287,13 +298,4 @@ test('a migration command is held only if the restore has undone what it wrote',
   await loseMachine(app);
   await must(app, ...FROM, ...WITH_KEY);
   assert.equal(await idsIn(app), '1');
-});
-
-test('a migration that has never run is not held after a lost machine', async () => {
-  await using app = await createShop();
-  await start(app);
-  await loseMachine(app);
-  await app.write('migrations/V2__more.sql', 'CREATE TABLE more (id INT PRIMARY KEY);\n');
-  await must(app, ...FROM);
-  assert.equal(await idsIn(app, 'more'), '');
 });

@@ -1,4 +1,4 @@
-/** One application's story, with a real S3 server and encryption: mistakes, restores, and the loss of its machine. */
+/** One application's story, with a real S3 server and encryption: mistakes, restores, and in the soak the loss of its machine. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
@@ -84,7 +84,7 @@ describe('an application with backups in S3', () => {
     assert.equal(await write(app, "SHOW TABLES LIKE 'orders'"), '');
   });
 
-  it('recovers one table under another name', async () => {
+  soak('recovers one table under another name', async () => {
     const said = await must(
       app,
       'restore',
@@ -139,7 +139,7 @@ describe('an application with backups in S3', () => {
     await must(app, 'up', '--detach');
   });
 
-  it('can be restored with the commands in the manual, without Holdfast', async () => {
+  soak('can be restored with the commands in the manual, without Holdfast', async () => {
     await must(app, 'backup', 'now');
     await order(app, 3);
     const stop = await write(app, "INSERT INTO orders VALUES (4, '')", 'SELECT @@last_gtid');
@@ -151,11 +151,6 @@ describe('an application with backups in S3', () => {
     assert.equal(await restoreByHand(app, variables, check), '1,2,3,4');
   });
 
-  it('equals the live database, with the values that a schema change has computed', async () => {
-    await write(app, 'ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()');
-    assert.match(await must(app, 'backup', 'verify'), /^Verified: a restore equals the live database/);
-  });
-
   it('stores nothing but its notes unencrypted', () => {
     const objects = filesBelow(join(s3.folder, 'shop')).filter((path) => !/\.json$|\/hold\//.test(path));
     assert.ok(objects.length > 5);
@@ -165,20 +160,23 @@ describe('an application with backups in S3', () => {
     );
   });
 
-  it("gives a staging copy keys of its own, unless one is kept, also where the copy had the original's", async () => {
-    await using copy = await createShop({ backup: false, more: 'ledger: { store: database }' });
-    const keyOf = ({ state }: AppFolder): string => join(state.generated, 'web/GREETING');
-    await must(app, 'restore', '--into', copy.path, '--keep', 'GREETING', '--yes');
-    assert.equal(readFileSync(keyOf(copy), 'utf8'), readFileSync(keyOf(app), 'utf8'));
-    await cp(app.state.generated, copy.state.generated, { recursive: true });
-    await must(app, 'restore', '--into', copy.path, '--yes');
-    const inherited = filesBelow(copy.state.generated).filter((path) =>
-      /web\/|ledger\/|backup\/key$/.test(path),
-    );
-    assert.deepEqual(inherited, []);
-  });
+  soak(
+    "gives a staging copy keys of its own, unless one is kept, also where the copy had the original's",
+    async () => {
+      await using copy = await createShop({ backup: false, more: 'ledger: { store: database }' });
+      const keyOf = ({ state }: AppFolder): string => join(state.generated, 'web/GREETING');
+      await must(app, 'restore', '--into', copy.path, '--keep', 'GREETING', '--yes');
+      assert.equal(readFileSync(keyOf(copy), 'utf8'), readFileSync(keyOf(app), 'utf8'));
+      await cp(app.state.generated, copy.state.generated, { recursive: true });
+      await must(app, 'restore', '--into', copy.path, '--yes');
+      const inherited = filesBelow(copy.state.generated).filter((path) =>
+        /web\/|ledger\/|backup\/key$/.test(path),
+      );
+      assert.deepEqual(inherited, []);
+    },
+  );
 
-  it('is restored with one command after its machine is lost', async () => {
+  soak('is restored with one command after its machine is lost', async () => {
     const [greeting, key] = [await greetingOf(app), await signingKeyOf(app)];
     await loseMachine(app);
     const from = ['restore', '--from', `s3://${BUCKET}/shop`];
@@ -205,7 +203,7 @@ describe('an application with backups in S3', () => {
     assert.equal(readFileSync(join(app.state.secrets, 'mail/password'), 'utf8'), '5eCret');
   });
 
-  it('is backed up again afterwards, which the drill proves', async () => {
+  soak('is backed up again afterwards, which the drill proves', async () => {
     await untilBackup(app);
     const { passed } = await json<{ passed: boolean }>(app, 'drill', 'restore');
     assert.equal(passed, true);

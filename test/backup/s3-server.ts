@@ -47,10 +47,7 @@ export class S3Server implements AsyncDisposable {
     });
     [server.directEndpoint, server.endpoint] = [`http://127.0.0.1:${own}`, `http://${host}:${port}`];
     await once(server.#proxy.listen(port, host), 'listening');
-    await until(
-      () => 'versitygw responds',
-      () => fetch(server.directEndpoint).then(Boolean, () => false),
-    );
+    await until('versitygw responds', () => fetch(server.directEndpoint).then(Boolean, () => false));
     return server;
   }
 

@@ -150,10 +150,7 @@ export async function ledgerOf(app: AppFolder): Promise<Ledger> {
 
 /** Kills every process and deletes the state folder, as if the machine were lost. */
 export async function loseMachine(app: AppFolder): Promise<void> {
-  await until(
-    () => 'nothing runs',
-    () => app.processes().map(({ pid }) => killNow(pid)).length === 0,
-  );
+  await until('nothing runs', () => app.processes().map(({ pid }) => killNow(pid)).length === 0);
   rmSync(app.state.root, { recursive: true });
 }
 

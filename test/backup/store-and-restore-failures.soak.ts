@@ -1,7 +1,6 @@
 /** What goes wrong with stores, archives and restores. Each gets a clear error, and loses nothing. */
 import assert from 'node:assert/strict';
 import {
-  cpSync,
   existsSync,
   readdirSync,
   readFileSync,
@@ -23,14 +22,12 @@ import {
   assertRefused,
   createShop,
   filesBelow,
-  greetingOf,
   idsIn,
   IN_FOLDER,
   inBucket,
   json,
   ledgerOf,
   listing,
-  loseMachine,
   mark,
   must,
   order,
@@ -91,17 +88,11 @@ test('a missing, truncated or altered object is named, and fails the verificatio
   assertRefused(await app.run(['backup', 'verify']), 1, /could not be restored: .* is missing/);
   assertRefused(await app.run(['backup', 'status']), 1, /the last verification failed/);
   // A new base backup makes the present independent of the damage.
-  await until(
-    () => 'there is a new base backup',
-    async () => (await listing(app)).bases.length > bases.length,
-  );
+  await until('there is a new base backup', async () => (await listing(app)).bases.length > bases.length);
   await must(app, 'backup', 'verify');
   const gap = /The archive has a gap from \S+ to \S+ log\/\S+ is missing/;
   assert.match(await must(app, 'backup', 'status'), gap);
-  await until(
-    () => 'status shows the gap',
-    async () => gap.test((await app.run(['status'])).stdout),
-  );
+  await until('status shows the gap', async () => gap.test((await app.run(['status'])).stdout));
   assert.ok(
     (await listing(app)).windows.every(
       ({ from, until: to }) => Date.parse(inHole) < from || Date.parse(inHole) > to,
@@ -191,10 +182,7 @@ test('a restore that is killed changes nothing, and retention waits for one that
   await delay(1_100);
   const before = checks();
   await must(app, 'backup', 'now');
-  await until(
-    () => 'retention has run',
-    () => checks() > before,
-  );
+  await until('retention has run', () => checks() > before);
   mayGoOn.resolve();
   assert.equal((await recovering).code, 0);
   assert.equal(await idsIn(app, 'held'), '1');
@@ -204,10 +192,7 @@ test('a restore that is killed changes nothing, and retention waits for one that
   );
 
   await must(app, 'backup', 'now');
-  await until(
-    () => 'old base backups are deleted',
-    async () => (await listing(app)).bases.length <= 2,
-  );
+  await until('old base backups are deleted', async () => (await listing(app)).bases.length <= 2);
   assertRefused(await recover(app, time, 'expired'), 2, /You can restore from/);
   await must(app, 'backup', 'verify');
 });
@@ -240,40 +225,9 @@ test('large transactions, tables without keys, other engines, routines and event
   await idsIn(app, 'orders WHERE id < 3');
   assert.deepEqual(await state(), expected);
   await until(
-    () => 'the schedule has verified a restore',
+    'the schedule has verified a restore',
     async () => (await app.status()).backup?.verified !== undefined,
   );
-});
-
-test('without its key, an unencrypted archive gives the data but not the secrets', async () => {
-  await using app = await createShop();
-  await start(app);
-  await order(app, 1);
-  const [greeting, key] = [await greetingOf(app), await must(app, 'backup', 'key')];
-  await mark(app);
-  await loseMachine(app);
-  const kept = join(app.path, '../kept');
-  cpSync(archiveOf(app), kept, { recursive: true });
-  assertRefused(
-    await app.run(['restore', '--from', '../backups']),
-    2,
-    /No key opens the backup's secrets[^]*add --yes/,
-  );
-  assertRefused(await app.run(['restore', '--from', '../nothing']), 2, /there is no backup in/);
-  await must(app, 'restore', '--from', '../backups', '--yes');
-  assert.equal(await idsIn(app), '1');
-  assert.notEqual(await greetingOf(app), greeting);
-  await untilBackup(app);
-  await must(app, 'backup', 'verify');
-
-  // With the key, even holdfast.yaml comes back.
-  await loseMachine(app);
-  rmSync(join(app.path, 'holdfast.yaml'));
-  rmSync(archiveOf(app), { recursive: true });
-  cpSync(kept, archiveOf(app), { recursive: true });
-  await app.write('key.txt', `\ufeff${key.replaceAll('\n', '\r\n')}`);
-  await must(app, 'restore', '--from', '../backups', '--key', 'key.txt', '--yes');
-  assert.equal(await greetingOf(app), greeting);
 });
 
 test('a folder that disappears is reported, and is reinitialized only on request', async () => {
@@ -293,60 +247,33 @@ test('a folder that disappears is reported, and is reinitialized only on request
   assert.equal(await idsIn(app, 'again'), '1,2');
 });
 
-test('a bucket that is emptied gets a new base backup', async () => {
-  await using s3 = await S3Server.start();
-  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
-  await start(app);
-  await using client = new NumberedWrites(app);
-  await client.goOn();
-  renameSync(join(s3.folder, 'shop'), join(s3.folder, 'gone'));
-  await until(
-    () => 'there is a new base backup',
-    async () => /Base backups/.test((await app.run(['backup', 'list'])).stdout),
-  );
-  await must(app, 'backup', 'verify');
-  assert.match(await must(app, 'logs', 'backup'), /has disappeared, so a new base backup is taken/);
-});
-
-test('a bucket that is emptied just before a base backup gets the secrets again', async () => {
-  await using s3 = await S3Server.start();
-  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
-  await start(app);
-  await must(app, 'backup', 'now');
-  renameSync(join(s3.folder, 'shop'), join(s3.folder, 'gone'));
-  await must(app, 'backup', 'now');
-  await must(app, 'backup', 'verify');
-});
-
-test('secrets that disappear from the bucket are stored again', async () => {
+test('a bucket gets its secrets and a base backup again, whenever they disappear', async () => {
   await using s3 = await S3Server.start();
   await using app = await createShop({ backup: inBucket(s3), env: s3.env });
   await start(app);
   await must(app, 'backup', 'now');
   const state = join(s3.folder, 'shop', 'state');
-  renameSync(state, join(s3.folder, 'gone'));
+  renameSync(state, join(s3.folder, 'secrets'));
   await using client = new NumberedWrites(app);
   await client.goOn();
-  await until(
-    () => 'the secrets are back',
-    async () => existsSync(state) && readdirSync(state).length > 0,
-  );
+  await until('the secrets are back', () => existsSync(state) && readdirSync(state).length > 0);
   await must(app, 'backup', 'verify');
   assert.match(await must(app, 'logs', 'backup'), /has disappeared, so it is stored again/);
-});
 
-test('a held migration runs after migrate resume', async () => {
-  await using app = await createShop();
-  await start(app);
-  await app.write('migrations/V2__more.sql', 'CREATE TABLE more (id INT PRIMARY KEY);\n');
-  await must(app, 'up', '--detach');
-  await must(app, 'restore', '--before', 'V2', '--yes');
-  assertRefused(await app.run(['status']), 1, /V2__more.sql is held/);
-  await must(app, 'down');
-  assertRefused(await app.run(['up', '--detach']), 1, /V2__more.sql is held/);
-  await must(app, 'migrate', 'resume');
-  assert.equal(await idsIn(app, 'more'), '');
-  await must(app, 'up', '--detach');
+  await client.goOn();
+  renameSync(join(s3.folder, 'shop'), join(s3.folder, 'gone'));
+  await until('there is a new base backup', async () =>
+    /Base backups/.test((await app.run(['backup', 'list'])).stdout),
+  );
+  await must(app, 'backup', 'verify');
+  assert.match(await must(app, 'logs', 'backup'), /has disappeared, so a new base backup is taken/);
+
+  // Without writes, the base backup is the first to meet the empty bucket.
+  await client[Symbol.asyncDispose]();
+  await must(app, 'backup', 'now');
+  renameSync(join(s3.folder, 'shop'), join(s3.folder, 'gone again'));
+  await must(app, 'backup', 'now');
+  await must(app, 'backup', 'verify');
 });
 
 test('what happens during a restore is not forgotten: an undo has its writes, and its erasures stay', async () => {

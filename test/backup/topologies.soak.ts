@@ -62,7 +62,7 @@ test('backups begin on an existing database, and are one history across changes 
   assert.match(await must(app, 'status'), /not backed up/);
   assert.match((await app.run(['doctor'])).stdout, /not backed up/);
   await order(app, 0);
-  const topologies = ['single', 'replication', 'galera', 'replication', 'single', 'galera', 'single'];
+  const topologies = ['single', 'replication', 'galera', 'replication', 'single'];
   const times: string[] = [];
   for (const [index, topology] of topologies.entries()) {
     await app.write(

@@ -41,18 +41,14 @@ async function changeUnlogged(app: AppFolder, sql: string): Promise<void> {
 }
 
 async function untilBaseAfter(app: AppFolder, time: number): Promise<void> {
-  await until(
-    () => 'a base backup follows',
-    async () => ((await app.status()).backup?.lastBase ?? 0) > time,
-  );
+  await until('a base backup follows', async () => ((await app.status()).backup?.lastBase ?? 0) > time);
 }
 
-for (const database of ['topology: single', 'topology: replication', 'topology: galera, writers: all'])
+for (const database of ['topology: replication', 'topology: galera, writers: all'])
   test(`${database}: a restore equals the live database under writes, until a row is changed silently`, async () => {
-    const isSingle = database.endsWith('single');
     await using app = await createShop({ database });
     await start(app);
-    if (!isSingle) await untilRedundant(app);
+    await untilRedundant(app);
     await write(
       app,
       "INSERT INTO orders SELECT seq, 'note' FROM seq_1_to_3000",

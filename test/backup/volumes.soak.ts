@@ -147,10 +147,7 @@ describe('an application with volumes and encrypted backups in S3', () => {
       () => existsSync(backupFiles(app.state).stopped),
     );
     restoring.signal('SIGSTOP');
-    await until(
-      () => 'cache has stopped',
-      () => app.pids()['cache-1'] === undefined,
-    );
+    await until('cache has stopped', () => app.pids()['cache-1'] === undefined);
     restoring.signal('SIGKILL');
     await restoring.result;
     assert.deepEqual(await stateOf(app), RESTORED);
@@ -215,7 +212,7 @@ describe('an application with volumes and backups in a folder', () => {
     const archived = async (): Promise<void> => {
       const now = Date.now();
       await until(
-        () => 'the volumes have been scanned',
+        'the volumes have been scanned',
         async () => ((await app.status()).backup?.lastSnapshot ?? 0) > now,
       );
     };

@@ -130,10 +130,7 @@ class Pod {
 
   async close(): Promise<void> {
     for (const agent of this.#agents) await agent[Symbol.asyncDispose]();
-    await until(
-      () => 'no server is left',
-      () => this.servers().length === 0,
-    );
+    await until('no server is left', () => this.servers().length === 0);
     await rm(this.folder, { recursive: true, force: true });
   }
 }
@@ -203,7 +200,7 @@ test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create or alter a
     const answer = await connection.query(makeSure).catch((error: unknown) => error);
     return !(answer instanceof Error);
   };
-  await until(() => 'a table that was made by hand is noticed', mayMakeSure);
+  await until('a table that was made by hand is noticed', mayMakeSure);
   await connection.query('CREATE VIEW IF NOT EXISTS seen AS SELECT 1 AS one');
   for (const sql of [
     'CREATE TABLE IF NOT EXISTS `mine``s` (id INT)',
@@ -279,13 +276,11 @@ test('a second agent waits for the data lock and takes over when the first has s
   const secondProbe = await freePort();
   const second = pod.start({ HOLDFAST_PROBE_PORT: String(secondProbe) });
   try {
-    await until(
-      () => 'the second agent is up',
-      () =>
-        fetch(`http://127.0.0.1:${secondProbe}/live`).then(
-          () => true,
-          () => false,
-        ),
+    await until('the second agent is up', () =>
+      fetch(`http://127.0.0.1:${secondProbe}/live`).then(
+        () => true,
+        () => false,
+      ),
     );
     assert.deepEqual(pod.servers(), [server]);
     first?.kill('SIGTERM');

@@ -62,33 +62,33 @@ for (const [topology, differences] of TOPOLOGIES) {
       await database.want('db-2');
       await assertKept(database, writers.writes);
     }, differences));
-
-  test(`${topology} re-clones a member whose volume is emptied while its server runs`, () =>
-    underWrites(async (database, writers) => {
-      for (const role of ['standby', 'primary'] as const) {
-        const id = (await rolesOf(database))[role];
-        await spoilVolume(database, id, 'empty');
-        await until(
-          () => `${id} has data again: ${database.logs()}`,
-          () => existsSync(join(database.folder, id, 'data', 'ibdata1')),
-        );
-        await writers.goOn();
-      }
-      await writers[Symbol.asyncDispose]();
-      await assertKept(database, writers.writes);
-    }, differences));
-
-  test(`${topology} keeps the data that each clone has replaced`, () =>
-    underWrites(async (database) => {
-      await prepareForeign(database);
-      const { third } = await rolesOf(database);
-      let log = '';
-      for (const fault of ['foreign', 'corrupt'] as const) {
-        await whileDown(database, [third], () => spoilVolume(database, third, fault));
-        await redundant(database);
-        log += database.agents.get(third)?.output() ?? '';
-      }
-      const kept = (await readdir(join(database.folder, third))).filter((name) => name.startsWith('data.'));
-      assert.deepEqual(kept.toSorted(), ['data.replaced', 'data.replaced-2'], `${kept.join()}\n${log}`);
-    }, differences));
 }
+
+test('a member whose volume is emptied while its server runs is re-cloned', () =>
+  underWrites(async (database, writers) => {
+    for (const role of ['standby', 'primary'] as const) {
+      const id = (await rolesOf(database))[role];
+      await spoilVolume(database, id, 'empty');
+      await until(
+        () => `${id} has data again: ${database.logs()}`,
+        () => existsSync(join(database.folder, id, 'data', 'ibdata1')),
+      );
+      await writers.goOn();
+    }
+    await writers[Symbol.asyncDispose]();
+    await assertKept(database, writers.writes);
+  }));
+
+test('the data that each clone has replaced is kept', () =>
+  underWrites(async (database) => {
+    await prepareForeign(database);
+    const { third } = await rolesOf(database);
+    let log = '';
+    for (const fault of ['foreign', 'corrupt'] as const) {
+      await whileDown(database, [third], () => spoilVolume(database, third, fault));
+      await redundant(database);
+      log += database.agents.get(third)?.output() ?? '';
+    }
+    const kept = (await readdir(join(database.folder, third))).filter((name) => name.startsWith('data.'));
+    assert.deepEqual(kept.toSorted(), ['data.replaced', 'data.replaced-2'], `${kept.join()}\n${log}`);
+  }));

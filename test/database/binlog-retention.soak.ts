@@ -76,9 +76,8 @@ test('every member purges its binary logs, purges more on a volume that fills up
   const logged = (await logsOf('db-3')).reduce((sum, { size }) => sum + size, 0);
   await writeFile(join(folder, 'other-1'), Buffer.alloc(free - 30 * MIB));
   await fitInto('db-3', (logged + 31 * MIB) / 3);
-  await until(
-    () => 'it warns',
-    async () => /its volume is \d+ % full/.test(String((await database.stateOf('db-3'))?.warnings)),
+  await until('it warns', async () =>
+    /its volume is \d+ % full/.test(String((await database.stateOf('db-3'))?.warnings)),
   );
   assert.equal(clones(), clonesBefore, database.logs());
 });
@@ -97,7 +96,7 @@ test('a commit that rotates the log still waits for its acknowledgement, and a p
   const commit = writer.run('COMMIT');
   try {
     await until(
-      () => 'the log is rotated while a commit waits',
+      'the log is rotated while a commit waits',
       async () => (await logsOf(primary)).at(-1)?.name !== last && (await watcher.rows(WAITING)).length > 0,
     );
     await watcher.rows('PURGE BINARY LOGS TO ?', [last]);

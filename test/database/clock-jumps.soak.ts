@@ -52,13 +52,10 @@ class Clocks implements Disposable {
   async set(database: ReplicatedDatabase, id: string, offset: number): Promise<void> {
     this.#write(id, offset);
     await using server = await createConnection(connectionOptions(database.url(id)));
-    await until(
-      () => `the clock of ${id} has jumped`,
-      async () => {
-        const [[row]] = await server.query<RowDataPacket[]>('SELECT UNIX_TIMESTAMP() AS now');
-        return Math.abs(Number(row?.['now']) - Date.now() / 1000 - offset) < HOUR / 2;
-      },
-    );
+    await until(`the clock of ${id} has jumped`, async () => {
+      const [[row]] = await server.query<RowDataPacket[]>('SELECT UNIX_TIMESTAMP() AS now');
+      return Math.abs(Number(row?.['now']) - Date.now() / 1000 - offset) < HOUR / 2;
+    });
   }
 
   #write(id: string, offset: number): void {

@@ -70,11 +70,15 @@ export function startVerb(
 const conditionTimeoutMs = 120_000;
 
 /** Waits for a condition. `what` describes it in the timeout error. */
-export async function until(what: () => string, isSo: () => Promise<boolean> | boolean): Promise<void> {
+export async function until(
+  what: string | (() => string),
+  isSo: () => Promise<boolean> | boolean,
+): Promise<void> {
   const giveUp = AbortSignal.timeout(conditionTimeoutMs);
   const looks = new Looks(20);
   while (!(await isSo())) {
-    if (giveUp.aborted) throw new Error(`not so in ${conditionTimeoutMs} ms: ${what()}`);
+    if (giveUp.aborted)
+      throw new Error(`not so in ${conditionTimeoutMs} ms: ${typeof what === 'string' ? what : what()}`);
     await looks.next();
   }
 }

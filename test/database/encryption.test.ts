@@ -3,22 +3,16 @@ import assert from 'node:assert/strict';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
+import { query, succeeds } from '../machine/database.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './command.ts';
 import { Wiretap } from './wiretap.ts';
 
-async function ask(database: ReplicatedDatabase, id: string, sql: string): Promise<unknown[]> {
-  const connection = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
-  connection.on('error', () => undefined);
-  try {
-    const [rows] = await connection.query<RowDataPacket[]>(sql);
-    return Array.isArray(rows) ? rows : [];
-  } finally {
-    connection.destroy();
-  }
+function ask(database: ReplicatedDatabase, id: string, sql: string): Promise<unknown[]> {
+  return query(database.url(id, 'holdfast-migrator'), sql);
 }
 
 /** Stops an agent and its server, and starts it again. */
@@ -44,11 +38,7 @@ async function accountsWith(database: ReplicatedDatabase, certificate: string): 
 async function write(database: ReplicatedDatabase, id: string, text: string): Promise<void> {
   await until(
     () => `${id} takes writes\n${database.logs()}`,
-    () =>
-      ask(database, id, 'CREATE TABLE IF NOT EXISTS noted (text VARCHAR(99) PRIMARY KEY)').then(
-        () => true,
-        () => false,
-      ),
+    () => succeeds(ask(database, id, 'CREATE TABLE IF NOT EXISTS noted (text VARCHAR(99) PRIMARY KEY)')),
   );
   await ask(database, id, `INSERT INTO noted VALUES ('${text}')`);
 }

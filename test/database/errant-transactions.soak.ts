@@ -57,10 +57,7 @@ test('a replica has errant transactions', () =>
     again.destroy();
 
     await rm(file);
-    await until(
-      () => `${id} tells of it no more`,
-      async () => (await database.stateOf(id))?.problem === undefined,
-    );
+    await until(`${id} tells of it no more`, async () => (await database.stateOf(id))?.problem === undefined);
   }));
 
 test('a waiting commit that KILL QUERY releases frees no other write, and is saved when its primary dies', async () => {
@@ -96,7 +93,7 @@ test('a waiting commit that KILL QUERY releases frees no other write, and is sav
     () => 'cut',
   );
   await until(
-    () => 'the next write waits',
+    'the next write waits',
     async () => (await isAnybody(admin, '4712')) && isAnybody(admin, 'semi-sync ACK'),
   );
   await endAgent(database, id, 'SIGKILL');

@@ -10,11 +10,11 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
-import { begin, deafenReplicas } from './by-topology.ts';
+import { begin, deafenReplicas, endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
-import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
+import { keepsWrites, keepsWritesThrough, type WorkUnderWrites } from './under-writes.ts';
 import { until } from './command.ts';
 import type { Writers } from './writers.ts';
 
@@ -38,18 +38,12 @@ async function follows(database: ReplicatedDatabase, id: string): Promise<void> 
   );
 }
 
-/** Kills the agent, and with it its server. */
-async function end(database: ReplicatedDatabase, id: string): Promise<void> {
-  database.agents.get(id)?.kill('SIGKILL');
-  await database.agents.get(id)?.ended;
-}
-
 const onSmallDisk =
   (who: 'primary' | 'standby'): WorkUnderWrites =>
   async (database, writers) => {
     const lease = await database.healthy();
     const id = (who === 'primary' ? lease.primary : lease.standby?.id) ?? '';
-    await end(database, id);
+    await endAgent(database, id, 'SIGKILL');
     await fillDiskOf(id, who, { database, writers });
     database.start(id);
   };
@@ -92,102 +86,88 @@ async function fillDiskOf(
   await writers.goOn();
   await disk.free();
   await follows(database, id);
-  await end(database, id);
+  await endAgent(database, id, 'SIGKILL');
 }
 
 test('the disk of the primary is full', () => keepsWrites(onSmallDisk('primary')));
 test('the disk of a replica is full', () => keepsWrites(onSmallDisk('standby')));
 
-test('the primary dies while the standby has a large backlog', () =>
-  keepsWrites(async (database, writers) => {
-    const lease = await database.healthy();
-    const standby = await connected(database, lease.standby?.id ?? '');
-    await standby.query('LOCK TABLES written READ');
-    await until(
-      () => `the standby is far behind: ${database.logs()}`,
-      () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),
-    );
-    database.killServer(lease.primary ?? '');
-    // The line is logged once a second. By the fifth, the former primary could have resumed by itself.
-    await until(
-      () => `the standby waits for what it has received: ${database.logs()}`,
-      () => database.logs().split('applies its relay log').length > 5,
-    );
-    standby.destroy();
-    await writers.goOn();
-  }));
-
-test('a clone is interrupted at either end', () =>
-  keepsWrites(async (database) => {
-    const lease = await database.healthy();
-    const [id = ''] = others(database, lease);
-    const folder = join(database.folder, id);
-    const copies = (): string[] =>
-      existsSync(folder) ? readdirSync(folder).filter((name) => name.includes('unfinished')) : [];
-    const begun = (): Promise<void> =>
-      until(
-        () => `a copy begins: ${database.logs()}`,
-        () => copies().some((name) => readdirSync(join(folder, name)).length > 0),
+test('clones', (t) =>
+  keepsWritesThrough(t, {
+    'a clone taken while no replica is connected causes no write to be acknowledged': async (
+      database,
+      writers,
+    ) => {
+      await database.complete();
+      const lease = await database.healthy();
+      const replicas = others(database, lease);
+      await Promise.all(replicas.map((id) => endAgent(database, id, 'SIGKILL')));
+      await until(
+        () => `nobody is named: ${database.logs()}`,
+        async () => (await database.lease()).standby === null,
       );
-    await end(database, id);
-    await rm(folder, { recursive: true });
-    database.start(id);
-    await begun();
-    await end(database, id);
-    database.start(id);
-    await begun();
-    const { primary } = await database.lease();
-    database.killServer(primary ?? '');
-    await follows(database, id);
-    await until(
-      () => `nothing is left of copies: ${copies().join()}`,
-      () => copies().length === 0,
-    );
-  }));
-
-test('a clone taken while no replica is connected causes no write to be acknowledged', () =>
-  keepsWrites(async (database, writers) => {
-    await database.complete();
-    const lease = await database.healthy();
-    const replicas = others(database, lease);
-    await Promise.all(replicas.map((id) => end(database, id)));
-    await until(
-      () => `nobody is named: ${database.logs()}`,
-      async () => (await database.lease()).standby === null,
-    );
-    const [id = '', last = ''] = replicas;
-    await rm(join(database.folder, id), { recursive: true });
-    const { acknowledged } = writers;
-    const clients = await Promise.all([1, 2, 3, 4, 5, 6].map(() => connected(database, lease.primary ?? '')));
-    let answered = 0;
-    for (const [index, client] of clients.entries())
-      client.query('INSERT INTO written VALUES (?)', [-1 - index]).then(
-        () => (answered += 1),
-        () => undefined,
+      const [id = '', last = ''] = replicas;
+      await rm(join(database.folder, id), { recursive: true });
+      const { acknowledged } = writers;
+      const clients = await Promise.all(
+        [1, 2, 3, 4, 5, 6].map(() => connected(database, lease.primary ?? '')),
       );
-    database.start(id);
-    await until(
-      () => `${id} has its copy: ${database.logs()}`,
-      () => existsSync(join(database.folder, id, 'data')),
-    );
-    assert.deepEqual([answered, writers.acknowledged], [0, acknowledged]);
-    for (const client of clients) client.destroy();
-    database.start(last);
-  }));
+      let answered = 0;
+      for (const [index, client] of clients.entries())
+        client.query('INSERT INTO written VALUES (?)', [-1 - index]).then(
+          () => (answered += 1),
+          () => undefined,
+        );
+      database.start(id);
+      await until(
+        () => `${id} has its copy: ${database.logs()}`,
+        () => existsSync(join(database.folder, id, 'data')),
+      );
+      assert.deepEqual([answered, writers.acknowledged], [0, acknowledged]);
+      for (const client of clients) client.destroy();
+      database.start(last);
+    },
 
-test('the standby dies while the only other server is cloning, and the primary stays', () =>
-  keepsWrites(async (database) => {
-    await database.complete();
-    const lease = await database.healthy();
-    const standby = lease.standby?.id ?? '';
-    const third = others(database, lease).find((id) => id !== standby) ?? '';
-    await end(database, third);
-    await rm(join(database.folder, third), { recursive: true });
-    database.start(third);
-    await end(database, standby);
-    await follows(database, third);
-    assert.equal((await database.healthy()).epoch, lease.epoch, database.logs());
-    database.start(standby);
+    'the standby dies while the only other server is cloning, and the primary stays': async (database) => {
+      await database.complete();
+      const lease = await database.healthy();
+      const standby = lease.standby?.id ?? '';
+      const third = others(database, lease).find((id) => id !== standby) ?? '';
+      await endAgent(database, third, 'SIGKILL');
+      await rm(join(database.folder, third), { recursive: true });
+      database.start(third);
+      await endAgent(database, standby, 'SIGKILL');
+      await follows(database, third);
+      assert.equal((await database.healthy()).epoch, lease.epoch, database.logs());
+      database.start(standby);
+    },
+
+    'a clone is interrupted at either end': async (database) => {
+      const lease = await database.healthy();
+      const [id = ''] = others(database, lease);
+      const folder = join(database.folder, id);
+      const copies = (): string[] =>
+        existsSync(folder) ? readdirSync(folder).filter((name) => name.includes('unfinished')) : [];
+      const begun = (): Promise<void> =>
+        until(
+          () => `a copy begins: ${database.logs()}`,
+          () => copies().some((name) => readdirSync(join(folder, name)).length > 0),
+        );
+      await endAgent(database, id, 'SIGKILL');
+      await rm(folder, { recursive: true });
+      database.start(id);
+      await begun();
+      await endAgent(database, id, 'SIGKILL');
+      database.start(id);
+      await begun();
+      const { primary } = await database.lease();
+      database.killServer(primary ?? '');
+      await follows(database, id);
+      await until(
+        () => `nothing is left of copies: ${copies().join()}`,
+        () => copies().length === 0,
+      );
+    },
   }));
 
 test('the primary dies with an unacknowledged schema change, and comes back', async () => {
@@ -207,17 +187,14 @@ test('the primary dies with an unacknowledged schema change, and comes back', as
     "SET STATEMENT sql_log_bin = 0 FOR ALTER USER 'holdfast-heartbeat'@'127.0.0.1' ACCOUNT LOCK",
   );
   const resume = await deafenReplicas(database);
-  await until(
-    () => 'a heartbeat waits',
-    async () => (await answer('SHOW PROCESSLIST')).includes('semi-sync ACK'),
-  );
+  await until('a heartbeat waits', async () => (await answer('SHOW PROCESSLIST')).includes('semi-sync ACK'));
   const before = await answer('SELECT @@gtid_binlog_pos');
   migrator.query('CREATE TABLE late (id INT)').catch(() => undefined);
   await until(
-    () => 'the change is in the log behind it',
+    'the change is in the log behind it',
     async () => (await answer('SELECT @@gtid_binlog_pos')) !== before,
   );
-  await end(database, primary);
+  await endAgent(database, primary, 'SIGKILL');
   resume();
   await database.changed(lease.epoch);
   database.start(primary);
@@ -225,84 +202,97 @@ test('the primary dies with an unacknowledged schema change, and comes back', as
   assert.match(database.logs(), /can't roll back/);
 });
 
-for (const who of ['the primary', 'everybody'] as const)
-  test(`the lease is unreachable for ${who}`, () =>
-    keepsWrites(async (database, writers) => {
+test('failovers and switchovers', (t) =>
+  keepsWritesThrough(t, {
+    'the lease is unreachable for the primary, and then for everybody': async (database, writers) => {
       const { epoch, primary } = await database.healthy();
-      const ids = who === 'everybody' ? database.members.map(({ id }) => id) : [primary ?? ''];
-      await database.reachLease(ids, false);
-      await writers.goOnFor(2 * LONG);
-      await database.reachLease(ids, true);
-      await writers.goOn();
-      assert.equal((await database.healthy()).epoch, epoch, 'that alone is no reason to change the primary');
-    }));
+      for (const ids of [[primary ?? ''], database.members.map(({ id }) => id)]) {
+        await database.reachLease(ids, false);
+        await writers.goOnFor(2 * LONG);
+        await database.reachLease(ids, true);
+        await writers.goOn();
+        assert.equal(
+          (await database.healthy()).epoch,
+          epoch,
+          'that alone is no reason to change the primary',
+        );
+      }
+    },
 
-test('the next primary dies during its promotion', () =>
-  keepsWrites(async (database, writers) => {
-    const lease = await database.healthy();
-    database.killServer(lease.primary ?? '');
-    await until(
-      () => 'somebody takes over',
-      async () => (await database.lease()).epoch > lease.epoch,
-    );
-    database.killServer((await database.lease()).primary ?? '');
-    await writers.goOn();
-  }));
-
-test('the primary dies in the middle of a switchover', () =>
-  keepsWrites(async (database, writers) => {
-    for (const pause of [0, 20, 60, 150, 400]) {
+    'the primary dies while the standby has a large backlog': async (database, writers) => {
       const lease = await database.healthy();
-      const [wanted = ''] = others(database, lease).toReversed();
-      await database.want(wanted);
-      await delay(pause);
+      const standby = await connected(database, lease.standby?.id ?? '');
+      await standby.query('LOCK TABLES written READ');
+      await until(
+        () => `the standby is far behind: ${database.logs()}`,
+        () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),
+      );
       database.killServer(lease.primary ?? '');
+      // The line is logged once a second. By the fifth, the former primary could have resumed by itself.
+      await until(
+        () => `the standby waits for what it has received: ${database.logs()}`,
+        () => database.logs().split('applies its relay log').length > 5,
+      );
+      standby.destroy();
       await writers.goOn();
-    }
-  }));
+    },
 
-test('long reads, open transactions and idle connections do not delay a switchover', () =>
-  keepsWrites(async (database, writers) => {
-    const lease = await database.healthy();
-    const [idle, unfinished, long] = await Promise.all(
-      [1, 2, 3].map(() => connected(database, lease.primary ?? '', 'holdfast-service-app')),
-    );
-    if (idle === undefined || unfinished === undefined || long === undefined)
-      throw new Error('no connections');
-    await unfinished.query('START TRANSACTION');
-    await unfinished.query('INSERT INTO written VALUES (-1)');
-    const statement = long.query('SELECT SLEEP(30)').then(
-      () => 'made',
-      () => 'refused',
-    );
-    const { epoch, standby } = lease;
-    await database.want(standby?.id ?? '');
-    const pause = writers.longestPause(LONG);
-    await database.changed(epoch);
-    assert.equal(await statement, 'refused');
-    await assert.rejects(unfinished.query('COMMIT'));
-    await assert.rejects(idle.query('SELECT 1'));
-    const next = await connected(database, (await database.healthy()).primary ?? '');
-    const [rows] = await next.query('SELECT id FROM written WHERE id < 0');
-    assert.deepEqual(rows, []);
-    next.destroy();
-    assert.ok((await pause) < LONG, 'writes go on meanwhile');
-  }));
+    'long reads, open transactions and idle connections do not delay a switchover': async (database) => {
+      const lease = await database.healthy();
+      const [idle, unfinished, long] = await Promise.all(
+        [1, 2, 3].map(() => connected(database, lease.primary ?? '', 'holdfast-service-app')),
+      );
+      if (idle === undefined || unfinished === undefined || long === undefined)
+        throw new Error('no connections');
+      await unfinished.query('START TRANSACTION');
+      await unfinished.query('INSERT INTO written VALUES (-1)');
+      const statement = long.query('SELECT SLEEP(600)').then(
+        () => 'made',
+        () => 'refused',
+      );
+      const { epoch, standby } = lease;
+      await database.want(standby?.id ?? '');
+      await database.changed(epoch);
+      assert.equal(await statement, 'refused');
+      await assert.rejects(unfinished.query('COMMIT'));
+      await assert.rejects(idle.query('SELECT 1'));
+      const next = await connected(database, (await database.healthy()).primary ?? '');
+      const [rows] = await next.query('SELECT id FROM written WHERE id < 0');
+      assert.deepEqual(rows, []);
+      next.destroy();
+    },
 
-test('a session that waits for a position on a replica does not keep it from following the next primary', () =>
-  keepsWrites(async (database, writers) => {
-    const lease = await database.healthy();
-    const id = others(database, lease).find((other) => other !== lease.standby?.id) ?? '';
-    const [waiting, admin] = [await connected(database, id), await connected(database, id, 'holdfast')];
-    void waiting.query("SELECT MASTER_GTID_WAIT('0-1-1000000000')").catch(() => undefined);
-    await until(
-      () => 'the session waits',
-      () => isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'),
-    );
-    database.killServer(lease.primary ?? '');
-    await database.changed(lease.epoch);
-    await writers.goOn();
-    await database.complete();
-    assert.ok(await isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'));
-    for (const connection of [waiting, admin]) connection.destroy();
+    'a session that waits for a position on a replica does not keep it from following the next primary':
+      async (database, writers) => {
+        const lease = await database.healthy();
+        const id = others(database, lease).find((other) => other !== lease.standby?.id) ?? '';
+        const [waiting, admin] = [await connected(database, id), await connected(database, id, 'holdfast')];
+        void waiting.query("SELECT MASTER_GTID_WAIT('0-1-1000000000')").catch(() => undefined);
+        await until('the session waits', () => isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'));
+        database.killServer(lease.primary ?? '');
+        await database.changed(lease.epoch);
+        await writers.goOn();
+        await database.complete();
+        assert.ok(await isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'));
+        for (const connection of [waiting, admin]) connection.destroy();
+      },
+
+    'the next primary dies during its promotion': async (database, writers) => {
+      const lease = await database.healthy();
+      database.killServer(lease.primary ?? '');
+      await until('somebody takes over', async () => (await database.lease()).epoch > lease.epoch);
+      database.killServer((await database.lease()).primary ?? '');
+      await writers.goOn();
+    },
+
+    'the primary dies in the middle of a switchover': async (database, writers) => {
+      for (const pause of [0, 20, 60, 150, 400]) {
+        const lease = await database.healthy();
+        const [wanted = ''] = others(database, lease).toReversed();
+        await database.want(wanted);
+        await delay(pause);
+        database.killServer(lease.primary ?? '');
+        await writers.goOn();
+      }
+    },
   }));

@@ -9,9 +9,10 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { endAgent } from './by-topology.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { keepsWrites, underWrites } from './under-writes.ts';
+import { keepsWritesThrough, underWrites, type WorkUnderWrites } from './under-writes.ts';
 import { until } from './command.ts';
 
 const CLUSTER = { isGalera: true } as const;
@@ -25,16 +26,16 @@ test('a cluster that lacks its latest writes waits until the operator chooses a 
     await database.complete();
     const [first, second, behind] = database.members.map(({ id }) => id);
     if (first === undefined || second === undefined || behind === undefined) throw new Error('three members');
-    await end(database, behind);
+    await endAgent(database, behind, 'SIGKILL');
     await writers.goOn();
     // The position is recorded every second.
     const { position } = await database.lease();
     await until(
-      () => 'the cluster has noted how far it is',
+      'the cluster has noted how far it is',
       async () => (await database.lease()).position !== position,
     );
     await writers[Symbol.asyncDispose]();
-    await Promise.all([end(database, first), end(database, second)]);
+    await Promise.all([endAgent(database, first, 'SIGKILL'), endAgent(database, second, 'SIGKILL')]);
     for (const id of [first, second]) await rm(join(database.folder, id), { recursive: true });
     for (const { id } of database.members) database.start(id);
     await until(
@@ -54,13 +55,6 @@ test('a cluster that lacks its latest writes waits until the operator chooses a 
   }, CLUSTER);
 });
 
-/** Kills the agent, and with it its server. */
-async function end(database: ReplicatedDatabase, id: string): Promise<void> {
-  const agent = database.agents.get(id);
-  agent?.kill('SIGKILL');
-  await agent?.ended;
-}
-
 test('the lost-write check catches a cluster that bootstraps from arbitrary data', async (t) => {
   await underWrites(
     async (database, writers) => {
@@ -79,44 +73,55 @@ test('the lost-write check catches a cluster that bootstraps from arbitrary data
   );
 });
 
-for (const part of ['machine', 'agent'])
-  test(`a writer that was replaced while its ${part} was frozen never claims to be the primary again, even without the lease`, () =>
-    keepsWrites(async (database, writers) => {
-      await database.complete();
-      const { epoch, primary } = await database.healthy();
-      const { id, agentPort } = database.members.find((member) => member.id === primary) ?? assert.fail();
-      const agent = database.agents.get(id)?.pid ?? assert.fail();
-      const frozen = part === 'agent' ? [agent] : [database.serverOf(id), agent];
-      for (const pid of frozen) process.kill(pid, 'SIGSTOP');
-      await database.reachLease([id], false);
-      await database.changed(epoch);
-      await writers.goOn();
-      for (const pid of frozen) process.kill(pid, 'SIGCONT');
-      for (let asked = 0; asked < 1_000; asked += 1)
-        assert.equal(
-          await (await fetch(`http://127.0.0.1:${agentPort}/primary`)).text(),
-          'no',
-          `question ${asked}`,
-        );
-      await database.reachLease([id], true);
-    }, CLUSTER));
-
-test('a replaced writer that does not become read-only is killed, and rejoins', () =>
-  keepsWrites(async (database) => {
+/** The writer never claims to be the primary again, even without the lease. */
+const replacedWhileFrozen =
+  (part: 'machine' | 'agent'): WorkUnderWrites =>
+  async (database, writers) => {
     await database.complete();
     const { epoch, primary } = await database.healthy();
-    const id = primary ?? assert.fail();
-    const holder = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
-    holder.on('error', () => undefined);
-    await holder.query('CREATE TABLE held (id INT PRIMARY KEY)');
-    await holder.query('LOCK TABLES held WRITE');
+    const { id, agentPort } = database.members.find((member) => member.id === primary) ?? assert.fail();
     const agent = database.agents.get(id)?.pid ?? assert.fail();
-    process.kill(agent, 'SIGSTOP');
+    const frozen = part === 'agent' ? [agent] : [database.serverOf(id), agent];
+    for (const pid of frozen) process.kill(pid, 'SIGSTOP');
+    await database.reachLease([id], false);
     await database.changed(epoch);
-    process.kill(agent, 'SIGCONT');
-    await until(
-      () => `its server is ended\n${database.logs()}`,
-      async () => database.logs().includes('it does not become read-only'),
-    );
-    await database.complete();
-  }, CLUSTER));
+    await writers.goOn();
+    for (const pid of frozen) process.kill(pid, 'SIGCONT');
+    for (let asked = 0; asked < 1_000; asked += 1)
+      assert.equal(
+        await (await fetch(`http://127.0.0.1:${agentPort}/primary`)).text(),
+        'no',
+        `question ${asked}`,
+      );
+    await database.reachLease([id], true);
+  };
+
+test('a writer is replaced', (t) =>
+  keepsWritesThrough(
+    t,
+    {
+      'it does not become read-only, is killed, and rejoins': async (database) => {
+        await database.complete();
+        const { epoch, primary } = await database.healthy();
+        const id = primary ?? assert.fail();
+        const holder = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
+        holder.on('error', () => undefined);
+        await holder.query('CREATE TABLE held (id INT PRIMARY KEY)');
+        await holder.query('LOCK TABLES held WRITE');
+        const agent = database.agents.get(id)?.pid ?? assert.fail();
+        process.kill(agent, 'SIGSTOP');
+        await database.changed(epoch);
+        process.kill(agent, 'SIGCONT');
+        await until(
+          () => `its server is ended\n${database.logs()}`,
+          async () => database.logs().includes('it does not become read-only'),
+        );
+        await database.complete();
+      },
+
+      'its machine was frozen, and it does not claim the role again': replacedWhileFrozen('machine'),
+
+      'its agent was frozen, and it does not claim the role again': replacedWhileFrozen('agent'),
+    },
+    CLUSTER,
+  ));

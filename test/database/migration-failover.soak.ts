@@ -24,30 +24,29 @@ for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
 ] as const)
-  for (const how of ['is killed', 'hands over'] as const)
-    test(`with ${topology} every statement is applied once although the primary ${how} (${TIMES} times)`, async (t) => {
-      const random = seeded();
-      await using database = await ReplicatedDatabase.create(3, differences);
-      for (const { id } of database.members) database.start(id);
-      await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
-      await database.complete();
-      const url = database.urlAt(Number(new URL(address.url).port), MIGRATOR);
-      const [folder, shadows] = [await folderOf(mixedFiles), join(database.folder, 'shadows')];
-      t.after(() => remove([folder]));
-      await mkdir(shadows);
-      const site = {
-        url,
-        args: [folder, shadows, join(shadows, 'cache')],
-        killServer: () => changePrimary(database, how),
-        startServer: () => database.complete().then(() => succeeds(() => rowsAt(url, 'SELECT 1'))),
-        cut: () => undefined,
-      };
+  test(`with ${topology} every statement is applied once although the primary is killed or hands over (${TIMES} times each)`, async (t) => {
+    const random = seeded();
+    await using database = await ReplicatedDatabase.create(3, differences);
+    for (const { id } of database.members) database.start(id);
+    await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
+    await database.complete();
+    const url = database.urlAt(Number(new URL(address.url).port), MIGRATOR);
+    const [folder, shadows] = [await folderOf(mixedFiles), join(database.folder, 'shadows')];
+    t.after(() => remove([folder]));
+    await mkdir(shadows);
+    const site = {
+      url,
+      args: [folder, shadows, join(shadows, 'cache')],
+      startServer: () => database.complete().then(() => succeeds(() => rowsAt(url, 'SELECT 1'))),
+      cut: () => undefined,
+    };
+    for (const how of ['is killed', 'hands over'] as const)
       await endRuns({
         name: `the primary ${how}`,
         times: TIMES,
         begin: () => succeeds(() => rowsAt(url, 'CREATE OR REPLACE DATABASE app')),
         endRun: () =>
-          endRun(site, 'the server', {
+          endRun({ ...site, killServer: () => changePrimary(database, how) }, 'the server', {
             isCounted: (line) => !line.includes('"waiting"'),
             lines: 1 + Math.floor(random() * 12),
             laterMs: random() * 30,
@@ -63,7 +62,7 @@ for (const [topology, differences] of [
             await succeeds(() => requireMixedOnce((sql) => rowsAt(database.url(id, MIGRATOR), sql)));
         },
       });
-    });
+  });
 
 async function changePrimary(database: ReplicatedDatabase, how: 'is killed' | 'hands over'): Promise<void> {
   const { epoch, primary, standby } = await database.healthy();

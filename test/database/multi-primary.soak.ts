@@ -6,39 +6,45 @@ import { until } from './command.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 
+const FAULTS = [
+  ['primary', 'SIGKILL'],
+  ['standby', 'SIGSTOP'],
+  ['primary', 'SIGTERM'],
+  ['primary', 'SIGSTOP'],
+] as const;
+
 test('the connections to the other members survive a member that is killed, frozen or stopped', (t) =>
   keepsWrites(
     async (database, writers, address) => {
       database.keepStarting();
-      for (const who of ['primary', 'standby'] as const)
-        for (const signal of ['SIGKILL', 'SIGSTOP', 'SIGTERM'] as const) {
-          await using resources = new AsyncDisposableStack();
-          await database.complete();
-          const clients = await spreadConnections(address.url, 3, resources);
-          const { victim, pid } = await victimOf(database, who, signal);
-          let isCut = false;
-          clients.get(victim)?.on('error', () => (isCut = true));
-          process.kill(pid, signal);
-          const pause = await writers.longestPause(3_000);
-          await until(
-            () => `the connection to ${victim} is cut: ${database.logs()}`,
-            () => isCut,
+      for (const [who, signal] of FAULTS) {
+        await using resources = new AsyncDisposableStack();
+        await database.complete();
+        const clients = await spreadConnections(address.url, 3, resources);
+        const { victim, pid } = await victimOf(database, who, signal);
+        let isCut = false;
+        clients.get(victim)?.on('error', () => (isCut = true));
+        process.kill(pid, signal);
+        const pause = await writers.longestPause(3_000);
+        await until(
+          () => `the connection to ${victim} is cut: ${database.logs()}`,
+          () => isCut,
+        );
+        await until(
+          () => `there is another primary: ${database.logs()}`,
+          async () => (await database.healthy()).primary !== victim,
+        );
+        if (signal === 'SIGSTOP') database.killServer(victim);
+        await database.complete();
+        clients.delete(victim);
+        for (const [member, client] of clients)
+          assert.equal(
+            await valueOf(client, 'SELECT @@wsrep_node_name').catch(String),
+            member,
+            `${signal} for the ${who}: ${database.logs()}`,
           );
-          await until(
-            () => `there is another primary: ${database.logs()}`,
-            async () => (await database.healthy()).primary !== victim,
-          );
-          if (signal === 'SIGSTOP') database.killServer(victim);
-          await database.complete();
-          clients.delete(victim);
-          for (const [member, client] of clients)
-            assert.equal(
-              await valueOf(client, 'SELECT @@wsrep_node_name').catch(String),
-              member,
-              `${signal} for the ${who}: ${database.logs()}`,
-            );
-          t.diagnostic(`${signal} for the ${who}: commits paused for ${Math.round(pause)} ms`);
-        }
+        t.diagnostic(`${signal} for the ${who}: commits paused for ${Math.round(pause)} ms`);
+      }
     },
     { isGalera: true, isMultiPrimary: true },
   ));

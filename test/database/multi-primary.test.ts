@@ -93,9 +93,8 @@ test('AUTO_INCREMENT leaves gaps without any rollback, while the ledger numbers 
 async function untilGranted(): Promise<void> {
   for (const { id } of database.members) {
     const service = await connected(database, id, 'holdfast-service-app');
-    await until(
-      () => `services may write to orders on ${id}`,
-      async () => JSON.stringify((await service.query('SHOW GRANTS'))[0]).includes('`orders`'),
+    await until(`services may write to orders on ${id}`, async () =>
+      JSON.stringify((await service.query('SHOW GRANTS'))[0]).includes('`orders`'),
     ).finally(() => service.destroy());
   }
 }

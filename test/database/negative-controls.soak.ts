@@ -75,7 +75,11 @@ async function tableReaches(database: ReplicatedDatabase, id: string): Promise<v
 }
 
 /** Injects a few faults and returns what is wrong with the write history. It stops at the first finding. */
-async function findings(network: SlowNetwork, fault: Fault, variant?: string): Promise<readonly string[]> {
+async function findings(
+  network: SlowNetwork,
+  faults: readonly Fault[],
+  variant?: string,
+): Promise<readonly string[]> {
   await using database = await ReplicatedDatabase.create(3, {
     reachedAt: (port) => network.reach(port),
     ...(variant === undefined
@@ -90,7 +94,7 @@ async function findings(network: SlowNetwork, fault: Fault, variant?: string): P
   migrator.destroy();
   await tableReaches(database, standby?.id ?? '');
   await using writers = new Writers(database, 6);
-  for (let n = 0; n < TIMES; n += 1) {
+  for (const fault of faults) {
     const lease = await database.healthy();
     await writers.goOn();
     await fault(database, lease, variant !== undefined);
@@ -112,16 +116,20 @@ describe('the lost-write check', () => {
     ['applied-position', 'a standby that leaves what it has not applied', killWhileBehind],
     ['no-fence', 'a primary that goes on when another one takes over', freezeAgent],
   ] as const;
-  for (const [variant, what, fault] of cases) {
+  for (const [variant, what, fault] of cases)
     it(`catches ${what}`, async (t) => {
-      const found = await findings(network, fault, variant);
+      const found = await findings(
+        network,
+        Array.from({ length: TIMES }, () => fault),
+        variant,
+      );
       t.diagnostic(`${found.length} findings`);
       assert.notDeepEqual(found, []);
     });
-    it(`finds nothing without it: ${what}`, async () => {
-      assert.deepEqual(await findings(network, fault), []);
-    });
-  }
+
+  it('finds nothing when the real agent meets the same faults', async () => {
+    assert.deepEqual(await findings(network, [killServer, killWhileBehind, freezeAgent]), []);
+  });
 });
 
 it('a lease that was rolled back shows two writers only if a former primary accepts writes', () =>

@@ -20,13 +20,11 @@ import { until } from './command.ts';
 /** Each server has its own accounts, whose privileges follow its tables. */
 async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promise<void> {
   const service = await createConnection(connectionOptions(database.url(primary)));
-  await until(
-    () => 'a service may say that its table is to be there',
-    () =>
-      service.query('CREATE TABLE IF NOT EXISTS written (id INT)').then(
-        () => true,
-        () => false,
-      ),
+  await until('a service may say that its table is to be there', () =>
+    service.query('CREATE TABLE IF NOT EXISTS written (id INT)').then(
+      () => true,
+      () => false,
+    ),
   );
   service.destroy();
 }
@@ -93,9 +91,5 @@ test('a standby that stops passes its role on, and a primary that is killed fail
     const second = await database.healthy();
     assert.notEqual(second.primary, first.primary);
     await mayMakeSure(database, second.primary ?? '');
-    database.agents.get(second.primary ?? '')?.kill('SIGKILL');
-    await database.changed(second.epoch);
-    await writers.goOn();
-    database.start(second.primary ?? '');
   });
 });

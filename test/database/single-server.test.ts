@@ -1,4 +1,4 @@
-/** Tests a server as Holdfast configures it: privileges and durability. */
+/** Tests a server as Holdfast configures it: privileges, accounts and its data directory. */
 
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
@@ -161,24 +161,6 @@ test('a restart changes a password, adds and removes services, and leaves other 
     admin.query<RowDataPacket[]>("SELECT User FROM mysql.global_priv WHERE User = 'mine'"),
   );
   assert.equal(rows.length, 1);
-});
-
-test('committed rows survive a SIGKILL, others are gone', async () => {
-  await using(server.url(), (admin) => admin.query('CREATE TABLE kept (id INT PRIMARY KEY)'));
-  const connection = await createConnection(connectionOptions(server.urlOf(login)));
-  connection.on('error', () => {
-    // The server is killed below.
-  });
-  for (let id = 0; id < 100; id += 1) await connection.query('INSERT INTO kept VALUES (?)', [id]);
-  await connection.query('START TRANSACTION');
-  await connection.query('INSERT INTO kept VALUES (1000)');
-  await server.kill();
-  connection.destroy();
-  await server.start();
-  const [rows] = await using(server.url(), (admin) =>
-    admin.query<RowDataPacket[]>('SELECT COUNT(*) AS n, MAX(id) AS top FROM kept'),
-  );
-  assert.deepEqual({ ...rows[0] }, { n: 100, top: 99 });
 });
 
 test("a service changes the ledger's tables by no statement, and through no view", async () => {

@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
-import { standbyIsDonor } from './roles.ts';
-import { keepsWrites, underWrites } from './under-writes.ts';
+import { rolesOf, standbyIsDonor } from './roles.ts';
+import { keepsWrites, keepsWritesThrough, underWrites } from './under-writes.ts';
 import { until } from './command.ts';
 import { redundant, spoilVolume, whileDown } from './volumes.ts';
 
@@ -26,12 +26,8 @@ for (const [topology, differences] of [
         await connected(database, primary ?? '', 'holdfast'),
       ];
       const write = batch.query('INSERT INTO written SELECT -1 - SLEEP(12)');
-      await until(
-        () => 'the write is long',
-        async () =>
-          /"Time":[2-9],"State":"User sleep"/.test(
-            JSON.stringify((await admin.query('SHOW PROCESSLIST'))[0]),
-          ),
+      await until('the write is long', async () =>
+        /"Time":[2-9],"State":"User sleep"/.test(JSON.stringify((await admin.query('SHOW PROCESSLIST'))[0])),
       );
       await database.want(standby?.id ?? '');
       await until(
@@ -69,10 +65,7 @@ test('a primary without a standby keeps its connections while the lease is unrea
     await redundant(database);
     const { primary } = await database.healthy();
     for (const { id } of database.members) if (id !== primary) await endAgent(database, id, 'SIGKILL');
-    await until(
-      () => 'there is no standby',
-      async () => (await database.lease()).standby === null,
-    );
+    await until('there is no standby', async () => (await database.lease()).standby === null);
     await database.reachLease([primary ?? ''], false);
     const { agentPort } = database.members.find(({ id }) => id === primary) ?? assert.fail();
     // That is several times the term of the lease.
@@ -98,54 +91,52 @@ test('the timeout grows when failovers follow each other, and status says so', (
     );
   }));
 
-test('a standby that is busy with one transaction is reported as behind, and a failover as slow', () =>
-  keepsWrites(async (database) => {
-    await redundant(database);
-    const { primary, standby } = await database.healthy();
-    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
-    const holder = await connected(database, standby?.id ?? '');
-    await holder.query('LOCK TABLES written READ');
-    // On a busy host a longer timeout alone makes a failover slow, so the reason must be the lag.
-    await until(
-      () => `a failover would be slow: ${database.logs()}`,
-      async () =>
-        /would be slow.*The standby is \d+ s behind/.test(
-          failoverReadiness('replication', await database.lease()).sentence,
-        ),
-    );
-    // The replica polls the standby at its own pace, and may learn of the lag after the primary.
-    await until(
-      () => `its replica is behind with it: ${database.logs()}`,
-      async () => ((await database.stateOf(third))?.behind ?? 0) >= 5,
-    );
-    holder.destroy();
-  }));
+test('slow replicas', (t) =>
+  keepsWritesThrough(t, {
+    'a standby that is busy with one transaction is reported as behind, and a failover as slow': async (
+      database,
+    ) => {
+      const { standby, third } = await rolesOf(database);
+      const holder = await connected(database, standby);
+      await holder.query('LOCK TABLES written READ');
+      // On a busy host a longer timeout alone makes a failover slow, so the reason must be the lag.
+      await until(
+        () => `a failover would be slow: ${database.logs()}`,
+        async () =>
+          /would be slow.*The standby is \d+ s behind/.test(
+            failoverReadiness('replication', await database.lease()).sentence,
+          ),
+      );
+      // The replica polls the standby at its own pace, and may learn of the lag after the primary.
+      await until(
+        () => `its replica is behind with it: ${database.logs()}`,
+        async () => ((await database.stateOf(third))?.behind ?? 0) >= 5,
+      );
+      holder.destroy();
+    },
 
-test('a clone continues through a failover', () =>
-  keepsWrites(async (database) => {
-    await redundant(database);
-    const { primary, standby, epoch } = await database.healthy();
-    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
-    await standbyIsDonor(database);
-    await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
-    const agent = database.agents.get(third) ?? assert.fail();
-    // The agent logs the clone before the donor has accepted it, and a donor may refuse during a failover.
-    await until(
-      () => `the clone's first files have arrived: ${database.logs()}`,
-      () => globSync('data.unfinished-*/*', { cwd: join(database.folder, third) }).length > 0,
-    );
-    database.killServer(primary ?? '');
-    await database.changed(epoch);
-    await redundant(database);
-    assert.equal(agent.output().match(/clones the data of/g)?.length, 1, database.logs());
+    'a clone continues through a failover': async (database) => {
+      const { primary, third } = await rolesOf(database);
+      const { epoch } = await database.lease();
+      await standbyIsDonor(database);
+      await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
+      const agent = database.agents.get(third) ?? assert.fail();
+      // The agent logs the clone before the donor has accepted it, and a donor may refuse during a failover.
+      await until(
+        () => `the clone's first files have arrived: ${database.logs()}`,
+        () => globSync('data.unfinished-*/*', { cwd: join(database.folder, third) }).length > 0,
+      );
+      database.killServer(primary ?? '');
+      await database.changed(epoch);
+      await redundant(database);
+      assert.equal(agent.output().match(/clones the data of/g)?.length, 1, database.logs());
+    },
   }));
 
 test('a replica whose fresh clone fails in the same way is not cloned again', () =>
   underWrites(async (database, writers) => {
     await writers[Symbol.asyncDispose]();
-    await redundant(database);
-    const { primary, standby } = await database.healthy();
-    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
+    const { primary, third } = await rolesOf(database);
     const migrator = await connected(database, primary ?? '');
     for (const row of [-1, -2]) {
       await migrator.query('INSERT INTO written VALUES (?)', [row]);

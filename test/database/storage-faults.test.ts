@@ -86,24 +86,21 @@ soak(
       // The application's own prepared transaction must outlive the clone.
       for (const sql of ["XA START 'a'", 'INSERT INTO written VALUES (-9)', "XA END 'a'", "XA PREPARE 'a'"])
         await manager.query(sql);
-      await until(
-        () => 'a transaction waits for a blocked one of its commit group',
-        async () => {
-          await holder.query('ROLLBACK');
-          await second.query('DELETE FROM written WHERE id = -2');
-          await second.query('INSERT INTO written VALUES (-1)');
-          await applied(writer, holder);
-          await holder.query('BEGIN');
-          await holder.query('SELECT id FROM app.written WHERE id = -1 FOR UPDATE');
-          await writer.query('SET GLOBAL binlog_commit_wait_count = 9');
-          await Promise.all([
-            writer.query('DELETE FROM app.written WHERE id = -1'),
-            second.query('INSERT INTO written VALUES (SLEEP(0.02) - 2)'),
-          ]);
-          await writer.query('SET GLOBAL binlog_commit_wait_count = 0');
-          return soon(() => isAnybody(holder, 'Waiting for prior transaction to commit'));
-        },
-      );
+      await until('a transaction waits for a blocked one of its commit group', async () => {
+        await holder.query('ROLLBACK');
+        await second.query('DELETE FROM written WHERE id = -2');
+        await second.query('INSERT INTO written VALUES (-1)');
+        await applied(writer, holder);
+        await holder.query('BEGIN');
+        await holder.query('SELECT id FROM app.written WHERE id = -1 FOR UPDATE');
+        await writer.query('SET GLOBAL binlog_commit_wait_count = 9');
+        await Promise.all([
+          writer.query('DELETE FROM app.written WHERE id = -1'),
+          second.query('INSERT INTO written VALUES (SLEEP(0.02) - 2)'),
+        ]);
+        await writer.query('SET GLOBAL binlog_commit_wait_count = 0');
+        return soon(() => isAnybody(holder, 'Waiting for prior transaction to commit'));
+      });
       await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
       const log = (): string => database.agents.get(third)?.output() ?? '';
       await until(log, () => /MariaDB (answers|exited)/.test(log()));
@@ -256,21 +253,18 @@ soak('the end of an applied transaction is not replayed when the oldest relay lo
         ''
       );
     };
-    await until(
-      () => 'the oldest relay log begins with rows',
-      async () => {
-        await admin.query('FLUSH RELAY LOGS');
-        await admin.query('SET GLOBAL max_relay_log_size = 8192');
-        await migrator.query(`BEGIN NOT ATOMIC START TRANSACTION;
+    await until('the oldest relay log begins with rows', async () => {
+      await admin.query('FLUSH RELAY LOGS');
+      await admin.query('SET GLOBAL max_relay_log_size = 8192');
+      await migrator.query(`BEGIN NOT ATOMIC START TRANSACTION;
       INSERT INTO written SELECT -1 - CAST(seq AS SIGNED) FROM seq_1_to_2000; INSERT INTO written VALUES (-1); COMMIT; END`);
-        await admin.query('SET GLOBAL max_relay_log_size = 1073741824');
-        await migrator.query('DELETE FROM written WHERE id < 0');
-        await applied(migrator, admin);
-        // The server purges the applied relay logs when it moves on to the next one.
-        await admin.query('FLUSH RELAY LOGS');
-        return soon(async () => (await first()).startsWith('Write_rows'));
-      },
-    );
+      await admin.query('SET GLOBAL max_relay_log_size = 1073741824');
+      await migrator.query('DELETE FROM written WHERE id < 0');
+      await applied(migrator, admin);
+      // The server purges the applied relay logs when it moves on to the next one.
+      await admin.query('FLUSH RELAY LOGS');
+      return soon(async () => (await first()).startsWith('Write_rows'));
+    });
     await admin.query('LOCK TABLES app.written READ');
     await migrator.query('INSERT INTO written VALUES (-7)');
     await whileDown(database, ALL, () => spoilVolume(database, primary, 'empty'));

@@ -26,10 +26,7 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   await writer.run('CREATE TABLE app.waits (id INT)', 'SET GLOBAL rpl_semi_sync_master_enabled = 1');
   const writing = writer.run('INSERT INTO app.waits VALUES (1)').catch(() => undefined);
   const WAITS = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'";
-  await until(
-    () => 'the write waits',
-    async () => (await copier.rows(WAITS)).length > 0,
-  );
+  await until('the write waits', async () => (await copier.rows(WAITS)).length > 0);
   const stages = ['START', 'FLUSH', 'BLOCK_DDL', 'BLOCK_COMMIT'].map((stage) => `BACKUP STAGE ${stage}`);
   const copying = copier.run(...stages).catch(() => undefined);
 
@@ -64,7 +61,7 @@ async function changeBehindBackup(
     const changing = writer.run(`CREATE OR REPLACE TABLE ${table} (id INT PRIMARY KEY)`);
     const isAborted = async (): Promise<boolean> => !(await has(`ID = ${id} AND COMMAND <> 'Killed'`));
     await until(
-      () => 'the schema change waits, or has aborted the backup',
+      'the schema change waits, or has aborted the backup',
       async () => (await has("STATE = 'Waiting for backup lock'")) || isAborted(),
     );
     if (!(await isAborted())) {

@@ -76,14 +76,13 @@ async function contradictions(t: TestContext, differences: Differences, times = 
 for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
-] as const) {
+] as const)
   test(`${TIMES} switchovers with ${topology} cause no stale read`, async (t) => {
     assert.deepEqual(await contradictions(t, differences), []);
   });
 
-  test(`clients notice when ${topology} switches over too early`, async (t) => {
-    const found = await contradictions(t, { ...differences, variant: VARIANT }, TIMES_TO_CATCH);
-    t.diagnostic(found.join('; '));
-    assert.notDeepEqual(found, []);
-  });
-}
+test('clients notice a switchover that comes too early', async (t) => {
+  const found = await contradictions(t, { variant: VARIANT }, TIMES_TO_CATCH);
+  t.diagnostic(found.join('; '));
+  assert.notDeepEqual(found, []);
+});

@@ -124,20 +124,18 @@ CREATE TABLE visits (page INT PRIMARY KEY, hits INT);`,
     // This is also the first read on a restarted replica, which would log a TRUNCATE.
     await everywhere(database, 'SELECT (SELECT COUNT(*) FROM orders), hits FROM visits', [[hits, hits]]);
   };
-  for (let round = 0; round < 3; round += 1) {
+  await visit();
+  const primary = await primaryOf(database);
+  for (const { id } of database.members.filter((member) => member.id !== primary)) {
+    await restartServer(database, id);
     await visit();
-    const primary = await primaryOf(database);
-    for (const { id } of database.members.filter((member) => member.id !== primary)) {
-      await restartServer(database, id);
-      await visit();
-    }
-    const { epoch, standby } = await database.healthy();
-    await database.want(standby?.id ?? '');
-    await database.changed(epoch);
-    await database.complete();
-    await visit();
-    await restartServer(database, await primaryOf(database));
   }
+  const { epoch, standby } = await database.healthy();
+  await database.want(standby?.id ?? '');
+  await database.changed(epoch);
+  await database.complete();
+  await visit();
+  await restartServer(database, await primaryOf(database));
   await visit();
   await restartServer(database, (await database.healthy()).standby?.id ?? '');
   await migrate(database, setOf({ ...first, 'V2__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));

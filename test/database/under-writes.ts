@@ -1,5 +1,6 @@
 /** The common setup and final checks of multi-server tests under continuous writes. */
 import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
 import { asMigrator, begin } from './by-topology.ts';
 import { AddressClients, MONEY } from './clients/clients.ts';
 import { contradictionsOf } from './clients/history.ts';
@@ -7,6 +8,7 @@ import { WriteAddress } from './clients/write-address.ts';
 import { assertKept } from './kept-writes.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
+import { redundant } from './volumes.ts';
 import { Writers } from './writers.ts';
 
 export type WorkUnderWrites = (database: ReplicatedDatabase, writers: Writers) => Promise<void>;
@@ -45,5 +47,24 @@ export function keepsWrites(
     await clients[Symbol.asyncDispose]();
     await assertKept(database, writers.writes);
     assert.deepEqual(contradictionsOf(clients.history, MONEY), [], database.logs());
+  }, differences);
+}
+
+/**
+ * Like `keepsWrites`, with a subtest for each scenario. They share the servers, because starting those takes longer than most faults. So
+ * each must leave all agents running.
+ */
+export function keepsWritesThrough(
+  t: TestContext,
+  scenarios: Readonly<Record<string, WorkUnderWrites>>,
+  differences: Differences = {},
+): Promise<void> {
+  return keepsWrites(async (database, writers) => {
+    for (const [name, work] of Object.entries(scenarios))
+      await t.test(name, async () => {
+        await work(database, writers);
+        await writers.goOn();
+        await redundant(database);
+      });
   }, differences);
 }

@@ -27,12 +27,8 @@ export async function whileDown(
   for (const { id } of members) database.agents.delete(id);
   for (const agent of agents) agent?.kill('SIGKILL');
   await Promise.all(agents.map(async (agent) => agent?.ended));
-  await until(
-    () => 'the servers have stopped',
-    () =>
-      members.every(
-        ({ identity }) => !isAlive(JSON.parse(readFileSync(identity, 'utf8')) as ProcessIdentity),
-      ),
+  await until('the servers have stopped', () =>
+    members.every(({ identity }) => !isAlive(JSON.parse(readFileSync(identity, 'utf8')) as ProcessIdentity)),
   );
   await work();
   for (const { id } of members) database.start(id);

@@ -72,7 +72,7 @@ test('writes continue on the primary alone if the settings allow it, which is re
     const replica = await createConnection(connectionOptions(database.url(standby?.id ?? '')));
     try {
       await until(
-        () => 'the standby has the write',
+        'the standby has the write',
         async () => ((await replica.query('SELECT id FROM written'))[0] as unknown[]).length === 1,
       );
     } finally {

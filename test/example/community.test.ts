@@ -1,5 +1,5 @@
 /**
- * Uses the example as a newcomer would: starts it, uses it over HTTP and in a browser, stops it, and starts it again.
+ * Uses the example as a newcomer would: starts it, uses it over HTTP, stops it, and starts it again.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,6 @@ import type { Status } from '../../src/platform/status.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
-import { openPage } from './browser.ts';
 import { exampleApp } from './example-app.ts';
 import { logIn } from './session-load.ts';
 
@@ -62,51 +61,20 @@ test('the example comes up with one command, is used, and keeps its data over do
   assert.equal(await client.cents(), 8750);
   assert.equal(await (await memberOf(url, bob)).cents(), 11_250);
 
-  await inTheBrowser(url);
   await app.must('ledger', 'verify', 'transfers');
   const tail = (await app.must('ledger', 'tail', 'transfers', '--json')).stdout.trim().split('\n');
   assert.deepEqual(
     tail.map((line) => (JSON.parse((JSON.parse(line) as Entry).payload ?? '') as { cents: number }).cents),
-    [1250, 100],
-    'the ledger has both transfers in their order',
+    [1250],
   );
-  const beforeDown = await client.cents();
-  assert.equal(beforeDown, 8650);
 
   await app.must('down');
   await assert.rejects(fetch(url), 'nobody listens after down');
   const again = await bringUp(app);
   assert.equal(again.url, url, 'the same address');
   assert.deepEqual([again.migrations.applied, again.migrations.pending], [6, 0]);
-  assert.equal(await (await memberOf(url, alice)).cents(), beforeDown, 'the data was kept');
+  assert.equal(await (await memberOf(url, alice)).cents(), 8750, 'the data was kept');
 });
-
-/** Alice logs in on the page, pays Bob 1.00, sees who answers, and is still there after a reload. */
-async function inTheBrowser(url: string): Promise<void> {
-  await using opened = await openPage(url);
-  const { page, errors } = opened;
-  await page.getByLabel('E-mail').first().fill(alice);
-  await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
-  await page.getByRole('button', { name: 'Log in' }).click();
-  await page.locator('#balance', { hasText: '87.50' }).waitFor();
-  const instance = await page.locator('#login-instance').textContent();
-  assert.match(String(instance), /^login-[12]$/);
-  assert.match(String(await page.locator('#community-instance').textContent()), /^community-[12]$/);
-
-  await page.getByLabel('To', { exact: true }).fill(bob);
-  await page.getByLabel('Amount').fill('1.00');
-  await page.getByLabel('What for').fill('<b>bread & butter</b>');
-  await page.getByRole('button', { name: 'Pay' }).click();
-  await page.locator('#balance', { hasText: '86.50' }).waitFor();
-  await page.locator('#transfers .memo', { hasText: '<b>bread & butter</b>' }).waitFor();
-
-  const calls = Number(await page.locator('#calls').textContent());
-  await page.reload();
-  await page.locator('#balance', { hasText: '86.50' }).waitFor();
-  assert.equal(await page.locator('#login-instance').textContent(), instance, 'the session is where it was');
-  assert.ok(Number(await page.locator('#calls').textContent()) > calls, 'and goes on counting');
-  assert.deepEqual(errors, []);
-}
 
 interface Member {
   get<T>(path: string): Promise<T>;

@@ -12,6 +12,7 @@ import { query } from '../machine-services/application-database.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
+import { openPage } from './browser.ts';
 import { exampleApp } from './example-app.ts';
 import { PaymentLoad } from './payment-load.ts';
 import { logIn, SessionLoad } from './session-load.ts';
@@ -71,6 +72,7 @@ test('a release with an expand and a contract fails no request', async (t) => {
   t.diagnostic(
     `${payers.paid.length} payments, ${members.answered} other answers; contract ${ahead} ms after the last old instance`,
   );
+  await t.test('its page works in a browser', () => inTheBrowser(url));
 });
 
 /** Keeps checking whether any of the current instances is still running. */
@@ -103,4 +105,31 @@ function isAlive(pid: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** Alice logs in on the page, pays Bob 1.00, sees who answers, and is still there after a reload. */
+async function inTheBrowser(url: string): Promise<void> {
+  await using opened = await openPage(url);
+  const { page, errors } = opened;
+  await page.getByLabel('E-mail').first().fill('alice@example.org');
+  await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.locator('#balance', { hasText: '100.00' }).waitFor();
+  const instance = await page.locator('#login-instance').textContent();
+  assert.match(String(instance), /^login-\d+$/);
+  assert.match(String(await page.locator('#community-instance').textContent()), /^community-\d+$/);
+
+  await page.getByLabel('To', { exact: true }).fill('bob@example.org');
+  await page.getByLabel('Amount').fill('1.00');
+  await page.getByLabel('What for').fill('<b>bread & butter</b>');
+  await page.getByRole('button', { name: 'Pay' }).click();
+  await page.locator('#balance', { hasText: '99.00' }).waitFor();
+  await page.locator('#transfers .memo', { hasText: '<b>bread & butter</b>' }).waitFor();
+
+  const calls = Number(await page.locator('#calls').textContent());
+  await page.reload();
+  await page.locator('#balance', { hasText: '99.00' }).waitFor();
+  assert.equal(await page.locator('#login-instance').textContent(), instance, 'the session is where it was');
+  assert.ok(Number(await page.locator('#calls').textContent()) > calls, 'and goes on counting');
+  assert.deepEqual(errors, []);
 }

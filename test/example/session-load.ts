@@ -63,8 +63,6 @@ export class SessionLoad extends LoadLoop {
   readonly failed: Finding[] = [];
   /** Sessions that are gone, or whose number of calls is not the one that must come next. */
   readonly lost: Finding[] = [];
-  /** The router repeats a GET that a killed instance did not answer, so the first call at the next one may count twice. */
-  expectsRetries = false;
   #answered = 0;
   readonly #sessions = new Map<string, Session>();
   readonly #pool: Pool;
@@ -110,8 +108,7 @@ export class SessionLoad extends LoadLoop {
     }
     const next = JSON.parse(answer.text) as Session;
     const more = next.calls - session.calls - 1;
-    const retries = Number(this.expectsRetries && next.instance !== session.instance);
-    if (more < 0 || more > (session.unanswered ?? 0) + retries)
+    if (more < 0 || more > (session.unanswered ?? 0))
       return this.#lose(session, `call ${session.calls + 1} came back as ${next.calls} at ${next.instance}`);
     this.#answered++;
     this.#sessions.set(next.email, next);

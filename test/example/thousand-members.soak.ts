@@ -1,7 +1,6 @@
 /**
- * The main promise: a thousand members keep working while instances come and go and one is killed. Every response is
- * checked. So is the checker, which must find lost sessions behind a round-robin router. The same runs without handoff,
- * where users stay until the drain times out.
+ * A thousand members keep working while instances come and go without handoff, so they stay until the drain times out. Every response is
+ * checked. So is the checker, which must find lost sessions behind a round-robin router. handoff/drill.soak.ts has the same with handoff.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +8,6 @@ import { controlClient } from '../../src/client/machine/control-client.ts';
 import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import type { InstanceStatus, Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
-import { statusWhen } from '../machine-services/support.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { exampleApp } from './example-app.ts';
@@ -28,37 +26,6 @@ const CHANGED_WITHIN = 60_000;
 const THINK = 2_000;
 /** scrypt of the password with 16 zero bytes at the least cost: a thousand log-ins are not the test. */
 const CHEAP_HASH = `$scrypt$ln=4,r=8,p=1$${'A'.repeat(22)}$VnIs26vEN5b2eubhb5OHRxEn4rNWGr1n44VFpcCm9b8`;
-
-test('1,000 members keep their sessions while login is scaled, restarted and killed', async (t) => {
-  await using app = await exampleApp();
-  const url = await bringUp(app);
-  const sessions = await logIn(url, MEMBERS, PASSWORD);
-  const members = new SessionLoad({ url, sessions, think: THINK });
-  t.after(() => members.end());
-  for (const verb of [
-    ['scale', 'login=4'],
-    ['scale', 'login=2'],
-    ['restart', 'login'],
-  ])
-    await t.test(`${verb.join(' ')}: no request and no session is lost`, async () => {
-      await app.must(...verb);
-      await statusWhen(app, 'everything has its copy', isWhole);
-      await everybodyAnswered(members);
-      assert.deepEqual([members.failed, members.lost], [[], []]);
-      assert.equal(members.sessions.length, MEMBERS.length);
-    });
-
-  await t.test('killing an instance loses no session', async () => {
-    const [victim] = pidsOf(app, 'login');
-    assert.ok(victim !== undefined);
-    members.expectsRetries = true;
-    process.kill(victim, 'SIGKILL');
-    await everybodyAnswered(members);
-    await statusWhen(app, 'everything has its copy again', isWhole);
-    assert.deepEqual(members.lost, []);
-    t.diagnostic(`${members.failed.length} requests failed`);
-  });
-});
 
 test('without handoff 1,000 members lose no request, and no session before the drain time', async (t) => {
   // These members never go idle, so each leaving instance takes its whole drain time: 5 s are enough here.
@@ -136,12 +103,6 @@ async function bringUp(app: AppFolder): Promise<string> {
   const { url } = await app.status();
   assert.ok(url);
   return url;
-}
-
-/** Whether every session has a replica and no change is in progress. */
-function isWhole({ state, services }: Status): boolean {
-  const { alone, incomplete } = services.find(({ name }) => name === 'login')?.copies ?? {};
-  return state === 'ready' && alone === 0 && incomplete === 0;
 }
 
 /** Waits until every member has had answers to requests that began after this call. */

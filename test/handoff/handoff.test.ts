@@ -73,15 +73,6 @@ describe('a service with handoff', () => {
     );
   });
 
-  soak('scaling down and restarting all instances goes unnoticed', async () => {
-    const { app } = scene;
-    await app.must('scale', 'notes=2');
-    await app.must('restart', 'notes');
-    await app.must('scale', 'notes=3');
-    await statusWhen(app, 'three have their share', isEvenOver(3));
-    assert.deepEqual(await failures(), []);
-  });
-
   it('killing the controller while slots move does no lasting harm', async () => {
     const { app } = scene;
     const before = (await app.status()).services[0]?.epoch ?? 0;

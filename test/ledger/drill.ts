@@ -5,7 +5,7 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
 import { itemTable } from '../../src/database/ledger-tables.ts';
 import { eventually } from '../support/haproxy.ts';
-import { generator } from '../machine/support.ts';
+import { randomFrom } from '../support/random.ts';
 import { History } from './history.ts';
 import type { LedgerProcesses } from './ledger-processes.ts';
 
@@ -43,8 +43,8 @@ export async function runDrill({
   const history = new History();
   const unseen: string[] = [];
   const end = new AbortController();
-  const random = generator(seed);
-  const anyName = (): string => names[Math.floor(random() * names.length)] ?? '';
+  const random = randomFrom(seed);
+  const anyName = (): string => names[Math.floor(random.next() * names.length)] ?? '';
   const clients = Array.from({ length: CLIENTS }, async (_, client) => {
     for (let n = 0; !end.signal.aborted; n += 1) {
       const entry = { key: `client-${client}-${n}`, payload: JSON.stringify({ client, n }) };
@@ -60,7 +60,7 @@ export async function runDrill({
   const applications = Array.from({ length: APPLICATIONS }, async (_, application) => {
     for (let n = 0; !end.signal.aborted; n += 1) {
       const entry = { key: `application-${application}-${n}`, payload: `order ${n}` };
-      const pause = random() < 0.2 ? random() * 20 : 0;
+      const pause = random.next() < 0.2 ? random.next() * 20 : 0;
       await history.note(entry, () => transact({ about: { url: database(), settings }, entry, pause }));
     }
   });
@@ -69,7 +69,7 @@ export async function runDrill({
     for await (const entry of ledgers.client(name).follow(LOG, 1, end.signal)) read.push(entry);
   });
   for (const fault of faults) {
-    await delay(random() * 200);
+    await delay(random.next() * 200);
     await fault();
     const before = history.length;
     await eventually('both ways of writing go on', () => history.length > before + PROGRESS);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';
+import { countOf } from '../migration/counts.ts';
 import { startCuttingProxy, type CuttingProxy } from '../migration/cutting-proxy.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { inSoak } from '../support/soak.ts';
 import { runDrill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
@@ -44,7 +44,7 @@ describe('the ledger', () => {
     const freeze = (isFrozen: boolean) => async (): Promise<void> => ledgers.freeze('one', isFrozen);
     const frozen = [freeze(true), kill('two'), freeze(false)];
     const round = [cut('after'), kill('one'), cut('before'), killServer, ...frozen];
-    const faults = Array.from({ length: inSoak(15, 1) }, () => round).flat();
+    const faults = Array.from({ length: countOf('LEDGER_ROUNDS', 1) }, () => round).flat();
     const { violations, entries } = await runDrill({
       application: () => server.url(),
       ledgers,

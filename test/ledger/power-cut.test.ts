@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
+import { countOf } from '../migration/counts.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { OwnDisk } from '../support/own-disk.ts';
-import { inSoak, soak } from '../support/soak.ts';
+import { soak } from '../support/soak.ts';
 import { runDrill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
-const CUTS = inSoak(20, 2);
+const CUTS = countOf('POWER_CUTS', 2);
 const MEGABYTES = 400;
 const NAME = 'ledger';
 /** Other test servers never sync. */

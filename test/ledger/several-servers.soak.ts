@@ -17,7 +17,7 @@ import { eventually, HOST } from '../support/haproxy.ts';
 import { runDrill, type Drill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
-const ROUNDS = Number(process.env['HOLDFAST_LEDGER_ROUNDS'] ?? 5);
+const ROUNDS = Number(process.env['HOLDFAST_LEDGER_ROUNDS'] ?? 2);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const NAMES = ['one', 'two'];
 

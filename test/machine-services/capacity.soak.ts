@@ -21,7 +21,6 @@ import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { slowDisk } from '../support/slow-disk.ts';
-import { inSoak } from '../support/soak.ts';
 import { query } from './application-database.ts';
 
 const APP = `name: shop
@@ -57,41 +56,33 @@ test('capacity', async (t) => {
   for (const [limit, path, perSecond] of [
     ['connections', '/connections', 500],
     ['one-processor', '/one-processor', 200],
-    ...inSoak(
-      [
-        ['slow-statement', '/slow-statement', 200],
-        ['slow-statement', '/routine', 200],
-        ['connections', '/transaction', 500],
-        ['row-locks', '/row-locks', 100],
-        ['unknown', '/unknown', 100],
-      ] as const,
-      [],
-    ),
+    ['slow-statement', '/routine', 200],
+    ['connections', '/transaction', 500],
+    ['row-locks', '/row-locks', 100],
+    ['unknown', '/unknown', 100],
   ] as const)
     await t.test(`${path} shows that the limit is ${limit}`, async () => {
       await showsLimit(app, { path, perSecond }, limit);
     });
 
-  if (inSoak(true, false))
-    await t.test('a slow disk shows that the limit is redo-log', async () => {
-      await using _ = await slowDisk(app.pids()['database'] ?? 0, 50);
-      await showsLimit(app, { path: '/redo-log', perSecond: 300 }, 'redo-log');
-    });
+  await t.test('a slow disk shows that the limit is redo-log', async () => {
+    await using _ = await slowDisk(app.pids()['database'] ?? 0, 50);
+    await showsLimit(app, { path: '/redo-log', perSecond: 300 }, 'redo-log');
+  });
 
-  if (inSoak(true, false))
-    await t.test('the load pod monitors an external database by itself', async () => {
-      const { database = assert.fail() } = (await testedIn(app)).tested;
-      const never = new Promise<never>(() => undefined);
-      const watchedAs = (DATABASE_URL: string) => {
-        const context = { env: { DATABASE_URL }, interrupted: new AbortController().signal };
-        return loadPodCalls({ playing: never, over: never, finish: () => undefined, context }).watchDatabase(
-          1_000,
-        );
-      };
-      const [use] = await Promise.all([watchedAs(database.watcher), query(app, 'SELECT SLEEP(2)')]);
-      assert.equal(use?.busiest?.statement, 'SELECT SLEEP(?)');
-      assert.equal(await watchedAs(database.writer), null, 'an account without PROCESS sees nothing');
-    });
+  await t.test('the load pod monitors an external database by itself', async () => {
+    const { database = assert.fail() } = (await testedIn(app)).tested;
+    const never = new Promise<never>(() => undefined);
+    const watchedAs = (DATABASE_URL: string) => {
+      const context = { env: { DATABASE_URL }, interrupted: new AbortController().signal };
+      return loadPodCalls({ playing: never, over: never, finish: () => undefined, context }).watchDatabase(
+        1_000,
+      );
+    };
+    const [use] = await Promise.all([watchedAs(database.watcher), query(app, 'SELECT SLEEP(2)')]);
+    assert.equal(use?.busiest?.statement, 'SELECT SLEEP(?)');
+    assert.equal(await watchedAs(database.writer), null, 'an account without PROCESS sees nothing');
+  });
 
   await t.test('it reports how many users are served, and removes its virtual users', async () => {
     await app.write('capacity.yaml', SCENARIO);
@@ -136,7 +127,7 @@ test('capacity', async (t) => {
   });
 
   // Last of those that measure, since the instances are busy for long after it.
-  if (inSoak(availableParallelism() > 1, false))
+  if (availableParallelism() > 1)
     await t.test('an application that is pinned to one CPU shows that as the limit', async () => {
       await app.must('scale', 'shop=3');
       for (const pid of Object.values(app.pids())) execFileSync('taskset', ['-acp', '0', String(pid)]);

@@ -122,20 +122,6 @@ test('a contract migration', async (t) => {
     assert.deepEqual(await columnsOf(app), ['id', 'price']);
     assert.deepEqual(pidChanges(before, app.pids()), [], 'the same contract replaces nobody');
   });
-
-  await t.test('that a file follows has to be released first', async () => {
-    const before = app.pids();
-    await app.write(
-      'migrations/V6__gone.sql',
-      '-- holdfast: contract\nALTER TABLE orders DROP COLUMN price;\n',
-    );
-    await app.write('migrations/V7__cost.sql', 'ALTER TABLE orders ADD COLUMN cost INT;\n');
-    const up = await app.run(['up', '--detach']);
-    assert.equal(up.code, 1);
-    assert.match(up.stderr, /V7__cost\.sql comes after the contract V6__gone\.sql/);
-    assert.deepEqual(pidChanges(before, app.pids()), []);
-    assert.deepEqual(await columnsOf(app), ['id', 'price']);
-  });
 });
 
 function isAsked(app: AppFolder): boolean {

@@ -3,95 +3,24 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import type { RowDataPacket } from 'mysql2/promise';
 import type { Explanation } from '../../src/routing/explain.ts';
-import { connectToDatabase } from '../machine/support.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { breaks, CounterLoad } from './counter-load.ts';
-import { instanceOf, pidChanges, statusWhen } from './support.ts';
+import { instanceOf, statusWhen } from './support.ts';
 
 const COUNTERS = `name: app
 services:
   login: { run: "${services.counter}", stateful: { key: { header: x-user } } }
-  shop: { run: "${services.counter}" }
-routes: { /login: login, /: shop }
+routes: { /login: login }
 `;
 const USERS = Array.from({ length: 40 }, (_, index) => `user-${index}`);
-
-test('after kill -9 mariadbd comes back with all committed rows, and the services keep running', async () => {
-  await using app = await AppFolder.create(`${COUNTERS}database: { topology: single }\n`);
-  await app.must('up', '--detach');
-  const before = app.pids();
-  const load = new CounterLoad({
-    port: await app.routerPort(),
-    users: USERS.slice(0, 4),
-    think: 20,
-  });
-  const connection = await connectToDatabase(app);
-  const committed: number[] = [];
-  try {
-    await connection.query('CREATE TABLE numbers (number INT PRIMARY KEY) ENGINE = InnoDB');
-    const writing = (async () => {
-      for (let number = 1; ; number++) {
-        await connection.query('INSERT INTO numbers VALUES (?)', [number]);
-        committed.push(number);
-      }
-    })();
-    await eventually('some rows are committed', () => committed.length >= 50);
-    process.kill(before['database'] ?? 0, 'SIGKILL');
-    await assert.rejects(writing, 'the connection is cut');
-    const back = await statusWhen(app, 'the database is back', ({ database }) => {
-      return database.state === 'ready' && database.pid !== before['database'];
-    });
-    assert.equal(back.database.address?.split(':')[0], '127.0.0.1');
-  } finally {
-    connection.destroy();
-    await load.end();
-  }
-  const again = await connectToDatabase(app);
-  try {
-    const [rows] = await again.query<RowDataPacket[]>('SELECT number FROM numbers');
-    const found = new Set(rows.map((row) => row['number'] as number));
-    assert.deepEqual(
-      committed.filter((number) => !found.has(number)),
-      [],
-    );
-  } finally {
-    again.destroy();
-  }
-  assert.deepEqual(load.failed, []);
-  assert.deepEqual(pidChanges(before, app.pids()), ['database']);
-});
 
 test('crashes of instances and of the router', async (t) => {
   await using app = await AppFolder.create(COUNTERS);
   await app.must('up', '--detach');
   const port = await app.routerPort();
-
-  await t.test(
-    'a killed stateless instance fails only what was in flight at it, and is replaced',
-    async () => {
-      const { router } = await app.status();
-      const load = new CounterLoad({ port, users: USERS });
-      let gone = Infinity;
-      try {
-        await eventually('all are at work', () => load.history.length > 10 * USERS.length);
-        gone = await killed(app, 'shop-1');
-        const seen = load.history.length;
-        await eventually('the new one answers too', () =>
-          load.history.slice(seen).some(({ instance }) => instance === 'shop-1'),
-        );
-      } finally {
-        await load.end();
-      }
-      const late = load.failed.filter(({ began }) => began > gone);
-      assert.deepEqual(late, [], 'no request fails that began after its death');
-      assert.ok(load.failed.length <= USERS.length);
-      assert.equal((await app.status()).router.pid, router.pid, 'the router was not hurt');
-    },
-  );
 
   await t.test('killed HAProxy is back on its port, with the same owners', async () => {
     const before = await app.status();

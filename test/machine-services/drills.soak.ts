@@ -95,34 +95,24 @@ async function passed(app: AppFolder, name: string): Promise<string> {
   return String(drills[0]?.moved);
 }
 
-for (const topology of ['replication', 'galera'])
+// Galera's failovers are in database/faults.soak.ts. The first member has its folder elsewhere than the others, so two disks are lost.
+for (const [topology, names] of [
+  ['replication', ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk', 'lose-disk']],
+  ['galera', ['fill-disk', 'kill-migrator', 'lose-disk']],
+] as const)
   test(`with ${topology} the drills of several servers lose nothing that was acknowledged`, async () => {
     await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
     await app.must('up', '--detach');
-    for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'kill-migrator']) {
+    for (const name of names) {
       let moved = await passed(app, name);
       // On a busy machine the failover timeout can grow during the freeze.
       if (moved.includes('stays the primary, because the failover timeout')) moved = await passed(app, name);
       if (name.endsWith('primary')) assert.match(moved, /is the primary, in place of/);
+      if (name === 'lose-disk') assert.match(moved, /is the primary, in place of (\S+),\1 has re-cloned/);
     }
-  });
-
-for (const topology of ['replication', 'galera'])
-  test(`with ${topology} lose-disk has each primary in turn re-clone, and keeps no data aside`, async () => {
-    await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
-    await app.must('up', '--detach');
-    // The first member has its folder elsewhere than the others.
-    for (let turn = 0; turn < 2; turn += 1) {
-      const { code, drills, output } = await drill(app, 'lose-disk');
-      assert.equal(code, 0, output);
-      assert.match(String(drills[0]?.moved), /is the primary, in place of (\S+),\1 has re-cloned/);
-      await app.must('database', 'status');
-    }
+    await app.must('database', 'status');
     const files = readdirSync(join(app.path, '.holdfast'), { recursive: true, encoding: 'utf8' });
-    assert.deepEqual(
-      files.filter((name) => name.includes('lost-disk-')),
-      [],
-    );
+    assert.doesNotMatch(files.join(), /lost-disk-/, 'no data is kept aside');
   });
 
 test('the faults of a killed drill are undone automatically', async (t) => {

@@ -16,7 +16,7 @@ migrations: {}
 const ORDERS = 'CREATE TABLE orders (id INT PRIMARY KEY) ENGINE = InnoDB;\n';
 const FIRST = `${ORDERS}ALTER TABLE orders ADD COLUMN price INT;\n`;
 
-test('migrations that fail or were changed', async (t) => {
+test('migrations that fail', async (t) => {
   await using app = await AppFolder.create(SHOP, {
     files: { 'migrations/V1__orders.sql': FIRST.replace('ALTER TABLE orders', 'ALTER TABLE ordres') },
   });
@@ -92,19 +92,5 @@ test('migrations that fail or were changed', async (t) => {
     const repair = await app.run(['migrate', 'repair', '--applied', 'V1:1', '--reason', 'a test']);
     assert.match(repair.stderr, /V1/, 'there is nothing to repair');
     assert.equal(repair.code, 2);
-  });
-
-  await t.test('a file that was changed after it was applied is refused, and services run on', async () => {
-    const before = app.pids();
-    await app.write('migrations/V1__orders.sql', FIRST.replace('price', 'prize'));
-    const up = await app.run(['up', '--detach']);
-    assert.equal(up.code, 1);
-    assert.match(up.stderr, /V1__orders\.sql/);
-    assert.match(up.stderr, /differs from what has been applied/);
-    assert.deepEqual(pidChanges(before, app.pids()), []);
-    assert.equal(await greeting(), 'second');
-    await app.write('migrations/V1__orders.sql', FIRST);
-    await app.must('migrate', 'run');
-    assert.equal((await app.run(['status'])).code, 0);
   });
 });

@@ -15,7 +15,11 @@ routes: { /: shop, /extra: extra }
 `;
 
 test('a crash-looping service is reported with its last log lines, and the others keep running', async () => {
-  await using app = await AppFolder.create(withService(services.crashing));
+  const fixture = (name: string): string =>
+    `await import(${JSON.stringify(import.meta.resolve(`../fixtures/${name}.ts`))});\n`;
+  await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
+    files: { 'extra.mjs': fixture('crashing') },
+  });
   const up = await app.run(['up', '--detach']);
   assert.equal(up.code, 1);
   assert.match(
@@ -40,22 +44,12 @@ test('a crash-looping service is reported with its last log lines, and the other
   assert.deepEqual([refused.status, refused.headers['retry-after']], [503, '1']);
   const before = app.pids()['shop-1'];
 
-  await app.edit(services.crashing, services.counter);
+  // Only the code is fixed, so holdfast.yaml shows no change.
+  await app.write('extra.mjs', fixture('counter'));
   await app.must('up', '--detach');
   assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
   assert.equal(app.pids()['shop-1'], before, 'the other service was not touched');
   assert.equal((await app.run(['status'])).code, 0);
-});
-
-test('a service whose code was fixed starts with the next `up`, although the file is the same', async () => {
-  const counter = new URL('../fixtures/counter.ts', import.meta.url).href;
-  await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
-    files: { 'extra.mjs': 'process.exit(1);\n' },
-  });
-  assert.equal((await app.run(['up', '--detach'])).code, 1);
-  await app.write('extra.mjs', `await import(${JSON.stringify(counter)});\n`);
-  await app.must('up', '--detach');
-  assert.equal((await askAs(await app.routerPort(), 'alice', { path: '/extra' })).status, 200);
 });
 
 test('a service that dies is restarted with backoff', async () => {

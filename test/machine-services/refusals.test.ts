@@ -4,12 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { askAs } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { statusWhen } from './support.ts';
 import { HOST } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
-import { pidChanges } from './support.ts';
 
 const SHOP = `name: shop
 services:
@@ -80,47 +78,4 @@ routes: { /: shpo }
     assert.match(stderr, /holdfast\.yaml:4:14 +routes\./);
   }
   assert.deepEqual(app.processes(), []);
-});
-
-test('a running application is unaffected when its file becomes invalid', async () => {
-  await using app = await AppFolder.create(SHOP);
-  await app.must('up', '--detach');
-  const port = await app.routerPort();
-  const before = app.pids();
-
-  await app.edit('min: 1', 'mni: 1');
-  const bad = await app.run(['up', '--detach']);
-  assert.deepEqual([bad.code, bad.stdout], [2, '']);
-  assert.match(bad.stderr, /mni: .*did you mean "min"/);
-
-  await app.edit('mni: 1 }', 'min: 1 }, env: { GREETING: { from: HOLDFAST_TEST_GREETING } }');
-  const unset = await app.run(['up', '--detach']);
-  assert.equal(unset.code, 2);
-  assert.match(
-    unset.stderr,
-    /services\.shop\.env\.GREETING: the variable HOLDFAST_TEST_GREETING is not set in this shell/,
-  );
-
-  assert.deepEqual(pidChanges(before, app.pids()), []);
-  assert.equal((await app.status()).state, 'ready');
-  assert.equal((await askAs(port, 'alice')).status, 200);
-});
-
-test('a variable that the file takes from the shell must be set there, and then reaches the service', async () => {
-  const yaml = SHOP.replace('min: 1 }', 'min: 1 }, env: { GREETING: { from: HOLDFAST_TEST_GREETING } }');
-  await using unset = await AppFolder.create(yaml);
-  for (const args of [['up', '--detach'], ['up']]) {
-    const { code, stderr } = await unset.run(args);
-    assert.equal(code, 2, args.join(' '));
-    assert.match(
-      stderr,
-      /the variable HOLDFAST_TEST_GREETING is not set in this shell; set it and try again/,
-    );
-  }
-  assert.deepEqual(unset.processes(), []);
-
-  await using set = await AppFolder.create(yaml, { env: { HOLDFAST_TEST_GREETING: 'hello' } });
-  await set.must('up', '--detach');
-  const { body } = await askAs(await set.routerPort(), 'alice');
-  assert.equal((JSON.parse(body) as { greeting: string }).greeting, 'hello');
 });

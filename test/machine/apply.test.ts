@@ -14,7 +14,7 @@ services:
     stateful: { key: { header: x-user }, drain: 1s }
   plain:
     run: ${counter}
-    env: { GREETING: { value: hello } }
+    env: { GREETING: { from: HELLO } }
 routes: { /sessions: sessions, /: plain }
 `;
 const more = `  more: { run: ${counter}, instances: { min: 1 } }\n`;
@@ -24,35 +24,31 @@ let app: AppFolder;
 let port: number;
 
 before(async () => {
-  app = await AppFolder.create(file);
+  app = await AppFolder.create(file, { env: { HELLO: 'hello' } });
   await app.must('up', '--detach');
   port = await app.routerPort();
 });
 after(() => app.dispose());
 
-test('a second up without a change restarts nothing', async () => {
+test('up --dry-run only prints what a changed file would do, and up without a change restarts nothing', async () => {
   const before = app.pids();
-  await app.must('up', '--detach');
-  assert.deepEqual(app.pids(), before);
-});
-
-test('up --dry-run prints what a changed file would do, and does none of it', async () => {
-  const before = app.pids();
-  await app.edit('value: hello', 'value: good day');
+  await app.edit('from: HELLO', 'value: good day');
   const { stdout } = await app.must('up', '--dry-run');
   assert.match(stdout, /plain-3: .*replaces an outdated one/);
   assert.doesNotMatch(stdout, /sessions/);
   assert.equal((await plannedSteps()).length, 1);
   assert.deepEqual(app.pids(), before);
   assert.equal((await callPlain()).greeting, 'hello');
-  await app.edit('value: good day', 'value: hello');
-  assert.deepEqual(await plannedSteps(), [], 'nothing is to be done for the file in force');
+  await app.edit('value: good day', 'from: HELLO');
+  assert.deepEqual(await plannedSteps(), [], 'nothing is to be done for the active file');
+  await app.must('up', '--detach');
+  assert.deepEqual(app.pids(), before);
 });
 
 test("a changed env replaces that service's instances one by one, with no failed request and no other restart", async () => {
   const before = app.pids();
   await callAll(port, users);
-  await app.edit('value: hello', 'value: welcome');
+  await app.edit('from: HELLO', 'value: welcome');
   const failures = await underLoad(async () => {
     await app.must('up', '--detach');
   });
@@ -100,6 +96,10 @@ test('a file that became invalid changes nothing, and up reports the error', asy
   const { code, stderr } = await app.run(['up', '--detach']);
   assert.equal(code, 2);
   assert.match(stderr, /holdfast\.yaml:\d+:\d+/);
+  await app.edit('valve: welcome', 'from: UNSET');
+  const unset = await app.run(['up', '--detach']);
+  assert.equal(unset.code, 2);
+  assert.match(unset.stderr, /services\.plain\.env\.GREETING: the variable UNSET is not set in this shell/);
   assert.deepEqual(app.pids(), before);
   assert.equal((await app.run(['status'])).code, 0);
 });

@@ -11,7 +11,6 @@ import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
 import { identify } from '../../src/base/process-identity.ts';
 
 const file = `name: app
@@ -57,13 +56,6 @@ test('up of a running application reports immediately that the controller died, 
   assert.match(stderr, /the controller has exited.*holdfast up.*holdfast down/);
 });
 
-test('down and status of a stopped application say so and change nothing', async () => {
-  await using app = await AppFolder.create(file);
-  assert.equal((await app.run(['status'])).code, 2);
-  assert.equal((await app.run(['down'])).code, 0);
-  assert.equal((await app.run(['down'])).code, 0);
-});
-
 test('of two concurrent detached ups one becomes the controller, and both succeed', async () => {
   await using app = await AppFolder.create(file);
   const both = await Promise.all([
@@ -79,20 +71,6 @@ test('of two concurrent detached ups one becomes the controller, and both succee
     () => app.processes().filter(({ command }) => command.includes('controller')).length === 1,
   );
   assert.deepEqual(Object.keys(app.pids()).toSorted(), ['counter-1', 'counter-2', 'router']);
-});
-
-soak('a concurrent detached and foreground up both succeed, and down stops both', async () => {
-  await using app = await AppFolder.create(file);
-  const foreground = app.start(['up']);
-  const detached = await app.run(['up', '--detach']);
-  assert.equal(detached.code, 0, detached.stderr);
-  await eventually('the one in the foreground shows the address', () =>
-    foreground.output().includes('http://'),
-  );
-  assert.deepEqual(Object.keys(app.pids()).toSorted(), ['counter-1', 'counter-2', 'router']);
-  await app.must('down');
-  assert.equal((await foreground.result).code, 0);
-  await app.requireEnded();
 });
 
 /** Holds a background controller before its first line, until the application's folder has the file `go`. */
@@ -116,6 +94,7 @@ test('a detached up outlasts its own late controller, which would start the appl
   assert.match(stderr, /The application was already running/);
   assert.deepEqual([code, isWaiting()], [0, false]);
   await app.must('down');
+  assert.equal((await foreground.result).code, 0);
   await app.requireEnded();
 });
 
@@ -146,20 +125,15 @@ test('a process whose start was not recorded is adopted by its tag, reported, an
   await app.must('up', '--detach');
   assert.deepEqual(app.pids(), before);
   await app.killController();
+  // This record looks like that of a process which was never started.
+  process.kill(before['counter-2'] ?? assert.fail(), 'SIGKILL');
+  await changeRecord(app, 'counter-2', { identity: undefined });
+  await app.must('up', '--detach');
+  assert.deepEqual(Object.keys(app.pids()).toSorted(), ['counter-1', 'counter-2', 'router']);
+  await app.killController();
   await changeRecord(app, 'counter-1', { identity: undefined });
   await app.must('down');
   await app.requireEnded();
-});
-
-soak('a record of a process that was never started blocks nothing', async () => {
-  await using app = await AppFolder.create(file);
-  await app.must('up', '--detach');
-  await app.killController();
-  const { 'counter-1': pid = 0 } = app.pids();
-  process.kill(pid, 'SIGKILL');
-  await changeRecord(app, 'counter-1', { identity: undefined });
-  await app.must('up', '--detach');
-  assert.deepEqual(Object.keys(app.pids()).toSorted(), ['counter-1', 'counter-2', 'router']);
 });
 
 interface Identity {

@@ -7,7 +7,6 @@ import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
 import { callAll, connectToDatabase } from './support.ts';
 
 const file = `name: app
@@ -29,7 +28,7 @@ const ODD = `two  words "double" 'single' \`date\` grüße 世界 🦉 $HOME \${
 /** This is too long for the path of a Unix socket. */
 const TOO_LONG = `${ODD} ${'long-'.repeat(20)}name`;
 
-soak('an application runs in a folder with an odd name', async () => {
+test('an application runs in a folder with an odd name', async () => {
   await using app = await AppFolder.create(file, { files, name: ODD });
   await requireWhole(app);
 });

@@ -7,6 +7,7 @@ import { ask, assertShop, assertShopSells, dumpFile } from '../database/dumps/sh
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
+import { isSafe, succeeds, urlOf } from './database.ts';
 
 const files = {
   'migrations/V1__visit.sql': `CREATE TABLE visit (id INT PRIMARY KEY, day DATE);
@@ -30,9 +31,6 @@ migrations: {}
   return app;
 }
 
-const urlOf = async (app: AppFolder, ...options: string[]): Promise<string> =>
-  (await app.must('database', 'url', '--login', ...options)).stdout.trim();
-
 const imported = async (app: AppFolder, ...args: string[]): Promise<ImportResult> =>
   JSON.parse((await app.must('database', 'import', ...args, '--replace', '--json')).stdout) as ImportResult;
 
@@ -47,16 +45,10 @@ async function append(app: AppFolder, url: string, seq: number): Promise<void> {
   await app.must('ledger', 'verify', 'sales');
 }
 
-const holds = (check: Promise<unknown>): Promise<boolean> =>
-  check.then(
-    () => true,
-    () => false,
-  );
-
 /** Kills the primary while a dump is being loaded. */
 async function assertSurvivesCrash(app: AppFolder): Promise<void> {
   const url = await urlOf(app, 'migrator');
-  await eventually('a failover is safe', async () => (await app.run(['database', 'status'])).code === 0);
+  await eventually('a failover is safe', () => isSafe(app));
   await app.write(
     'slow.sql',
     'CREATE TABLE half (a INT PRIMARY KEY);\nINSERT INTO half VALUES (1);\nDO SLEEP(600);\n',
@@ -69,7 +61,7 @@ async function assertSurvivesCrash(app: AppFolder): Promise<void> {
   const { code, stderr } = await running.result;
   assert.equal(code, 1, stderr);
   assert.match(stderr, /database is unchanged/);
-  await eventually('the old data is there', () => holds(ask(url, 'SELECT * FROM customer, visit')));
+  await eventually('the old data is there', () => succeeds(ask(url, 'SELECT * FROM customer, visit')));
   await imported(app, 'all.sql');
   await assertShop(url);
 }
@@ -90,7 +82,7 @@ test('a dump carries migrations and ledger to another application, and an older 
   assert.deepEqual({ history, next, diverged }, { history: 'holdfast', next: null, diverged: [] });
   const copied = await urlOf(copy, 'web');
   await eventually('the later migration is applied again', () =>
-    holds(ask(copied, 'INSERT INTO more VALUES (1)')),
+    succeeds(ask(copied, 'INSERT INTO more VALUES (1)')),
   );
   await copy.must('migrate', 'verify');
   await append(copy, copied, 2);
@@ -107,7 +99,7 @@ test('a dump carries migrations and ledger to another application, and an older 
 for (const topology of ['replication', 'galera'])
   test(`on ${topology}, every server gets the import, and the application continues after a baseline`, async () => {
     await using app = await start(topology);
-    await eventually('a failover is safe', async () => (await app.run(['database', 'status'])).code === 0);
+    await eventually('a failover is safe', () => isSafe(app));
     const url = await urlOf(app, 'web');
     await append(app, url, 1);
 
@@ -127,7 +119,7 @@ for (const topology of ['replication', 'galera'])
       assert.equal(next, 'baseline');
     }
     const replica = await urlOf(app, 'web', '--read');
-    await eventually('a replica has the shop', () => holds(assertShop(replica)));
+    await eventually('a replica has the shop', () => succeeds(assertShop(replica)));
     const role = ['database', 'shell', '--read', '-e', 'SELECT @@read_only AS r'];
     await eventually(
       'the shell reaches a replica',
@@ -138,9 +130,11 @@ for (const topology of ['replication', 'galera'])
     await app.must('migrate', 'run');
     await app.must('database', 'dump', 'all.sql');
     await imported(app, 'all.sql');
-    await eventually('a failover is safe', async () => (await app.run(['database', 'status'])).code === 0);
+    await eventually('a failover is safe', () => isSafe(app));
     await app.must('database', 'switchover');
-    await eventually('the service writes again', () => holds(ask(url, 'INSERT INTO visit (id) VALUES (1)')));
+    await eventually('the service writes again', () =>
+      succeeds(ask(url, 'INSERT INTO visit (id) VALUES (1)')),
+    );
     await assertShop(url);
     await assertShopSells(url);
     await append(app, url, 2);

@@ -9,12 +9,13 @@ import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
+import { randomFrom } from '../support/random.ts';
 import { services } from '../support/services.ts';
-import { callAll, connectToDatabase, generator, Watch } from './support.ts';
+import { callAll, connectToDatabase, Watch } from './support.ts';
 import { soak } from '../support/soak.ts';
 
 const rounds = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 1);
-const random = generator(Number(process.env['HOLDFAST_SEED'] ?? 1));
+const random = randomFrom(Number(process.env['HOLDFAST_SEED'] ?? 1));
 
 /** The approximate durations of database setup, start, scaling and stop, over which the kills are spread, in ms. */
 const SET_UP_MS = 1_500;
@@ -131,7 +132,7 @@ test(`down stops what a controller killed during down has left, and up finds the
 async function killedDuring(verb: readonly string[], usualMs: number): Promise<void> {
   const running = app.start(verb);
   await eventually('a controller runs', () => app.controllerPid() !== undefined);
-  await delay(random() * usualMs);
+  await delay(random.next() * usualMs);
   await app.killController();
   const { code, stderr } = await running.result;
   // Exit code 2 means that the command came after the kill.

@@ -81,8 +81,10 @@ test('the ledger runs beside the application, and is used from the command line'
   await syncTablePrivileges(migratorUrl);
   await onlySubmits(databaseUrl, 'a');
   // A server creates its accounts again when it starts. The very first connection must not get more.
+  const web = app.pids()['web-1'];
   killNow(app.pids()['database'] ?? 0);
   await onlySubmits(databaseUrl, 'b');
+  assert.equal(app.pids()['web-1'], web, 'services outlast a crash of the database');
   await accessIsAskedFor(app, url);
   await continuesUnderNewOrigin(app, migratorUrl);
 

@@ -84,7 +84,7 @@ for (const from of ['10.11', '11.4'] as const)
     const log = join(app.state.database, 'mariadb-upgrade.log');
     const isAltering = (): boolean =>
       existsSync(log) && readFileSync(log, 'utf8').includes('fix_privilege_tables');
-    await until(() => 'the upgrade alters the system tables', isAltering);
+    await until('the upgrade alters the system tables', isAltering);
     for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
     await up.result;
     assert.ok(existsSync(join(app.state.database, 'data', 'upgrade-unfinished')));
@@ -114,10 +114,7 @@ async function kill(app: AppFolder, id: string): Promise<void> {
   const [count, agent] = [serverPids(app).length, app.pids()[id]];
   assert.ok(agent !== undefined);
   killNow(agent);
-  await until(
-    () => `${id} has stopped`,
-    () => serverPids(app).length < count,
-  );
+  await until(`${id} has stopped`, () => serverPids(app).length < count);
 }
 
 /** Inserts until it is stopped, and returns the ids that were acknowledged. */
@@ -157,9 +154,8 @@ for (const topology of ['replication', 'galera'])
     // Galera would lose its majority.
     if (topology === 'replication') await kill(app, crashed);
     await app.must('up', '--detach');
-    await until(
-      () => 'the primary is upgraded',
-      () => existsSync(join(memberFolder(app.state, primary), 'mariadb-upgrade.log')),
+    await until('the primary is upgraded', () =>
+      existsSync(join(memberFolder(app.state, primary), 'mariadb-upgrade.log')),
     );
     for (const id of [crashed, lost]) assert.match(dataVersion(dataOf(id)) ?? '', /^11\.8\./);
     await untilAll(app, SERIES, '11.8');
@@ -186,24 +182,22 @@ for (const topology of ['replication', 'galera'])
     await refuses(app, /last used by MariaDB 11\.8/);
   });
 
-for (const topology of ['single', 'replication'])
-  test(`${topology}: data is converted to an untested series only once the file names it`, async () => {
-    await using installed = await InstalledMariadb.create('10.11');
-    await using app = await started(topology, installed);
-    await app.must('up', '--detach');
-    const [before, ids] = [serverPids(app), (await membersOf(app)).map(({ id }) => id)];
-    for (const name of ['mariadbd', 'mariadb-upgrade'])
-      await installed.script(
-        name,
-        `[ "$1" = --version -o "$2" = --version ] && echo "${name} Ver 11.0.6" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
-      );
-    await refuses(app, /database\.upgradeTo: "11\.0"/);
-    assert.match((await app.run(['doctor'])).stdout, /tested with MariaDB 10\.11, 11\.4 and 11\.8/);
-    await app.edit('memory: 32Mi', 'memory: 32Mi, upgradeTo: "11.0"');
-    await app.must('up', '--detach');
-    await until(
-      () => 'every server has the new series',
-      async () => ids.every((id) => lastUsedVersion(memberFolder(app.state, id)) === '11.0.6'),
+test('data is converted to an untested series only once the file names it', async () => {
+  await using installed = await InstalledMariadb.create('10.11');
+  await using app = await started('replication', installed);
+  await app.must('up', '--detach');
+  const [before, ids] = [serverPids(app), (await membersOf(app)).map(({ id }) => id)];
+  for (const name of ['mariadbd', 'mariadb-upgrade'])
+    await installed.script(
+      name,
+      `[ "$1" = --version -o "$2" = --version ] && echo "${name} Ver 11.0.6" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
     );
-    assert.notDeepEqual(serverPids(app), before);
-  });
+  await refuses(app, /database\.upgradeTo: "11\.0"/);
+  assert.match((await app.run(['doctor'])).stdout, /tested with MariaDB 10\.11, 11\.4 and 11\.8/);
+  await app.edit('memory: 32Mi', 'memory: 32Mi, upgradeTo: "11.0"');
+  await app.must('up', '--detach');
+  await until('every server has the new series', async () =>
+    ids.every((id) => lastUsedVersion(memberFolder(app.state, id)) === '11.0.6'),
+  );
+  assert.notDeepEqual(serverPids(app), before);
+});

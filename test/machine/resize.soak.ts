@@ -8,8 +8,10 @@ import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
 import { parseConnectionUrl } from '../../src/database/connection-url.ts';
 import { AddressWriters, NUMERIC_HOSTS } from '../kubernetes/support/address-writers.ts';
 import { AppFolder } from '../support/app-folder.ts';
+import { untilRedundant } from '../support/database-sql.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
+import { isSafe, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop
 services:
@@ -18,14 +20,6 @@ database: { ${database}, memory: 32Mi }
 migrations: { path: ./migrations }
 `;
 const files = { 'migrations/V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);' };
-
-async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<string> {
-  return (await app.must('database', 'url', '--login', 'web', ...options)).stdout.trim();
-}
-
-async function isSafe(app: AppFolder): Promise<boolean> {
-  return (await app.run(['database', 'status'])).code === 0;
-}
 
 /** Returns when a member's last clone began and when its server first responded, as ISO times. */
 function cloneAndStart(app: AppFolder, member: string): [string, string] {
@@ -38,11 +32,8 @@ function cloneAndStart(app: AppFolder, member: string): [string, string] {
 
 async function start(app: AppFolder): Promise<AddressWriters> {
   await app.must('up', '--detach');
-  await eventually('all servers are ready', async () => {
-    const { members = [] } = (await app.status()).database;
-    return members.every(({ state }) => state === 'ready') && isSafe(app);
-  });
-  return new AddressWriters(NUMERIC_HOSTS, await urlOf(app));
+  await untilRedundant(app);
+  return new AddressWriters(NUMERIC_HOSTS, await urlOf(app, 'web'));
 }
 
 async function underWrites(
@@ -69,7 +60,7 @@ for (const [topology, from, to] of [
   test(`${topology} grows from ${from} to ${to} servers, and the read address uses them`, async (t) => {
     await using app = await AppFolder.create(file(`topology: ${topology}, instances: ${from}`), { files });
     await using writers = await start(app);
-    const { port } = parseConnectionUrl(await urlOf(app, '--read'));
+    const { port } = parseConnectionUrl(await urlOf(app, 'web', '--read'));
     const before = app.pids();
     await underWrites(t, writers, async () => {
       await app.edit(`instances: ${from}`, `instances: ${to}`);

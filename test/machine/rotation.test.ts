@@ -4,14 +4,13 @@ import { existsSync } from 'node:fs';
 import { readFile, readdir, readlink, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { inSoak } from '../support/soak.ts';
 import { think } from '../support/think.ts';
 import { askAs } from '../routing/load.ts';
+import { isSafe, query, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop
 services:
@@ -20,15 +19,6 @@ services:
 routes: { /: visitors }
 database: { ${database} }
 `;
-
-async function urlOf(app: AppFolder): Promise<string> {
-  return (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-}
-
-async function query(url: string, sql: string): Promise<void> {
-  const connection = await createConnection(connectionOptions(url));
-  await connection.query(sql).finally(() => connection.destroy());
-}
 
 /** One request after the other. @returns how many there were, and the answers that were no success */
 async function visit(port: number, signal: AbortSignal): Promise<{ count: number; failed: string[] }> {
@@ -40,11 +30,6 @@ async function visit(port: number, signal: AbortSignal): Promise<{ count: number
     await think(2);
   }
   return { count, failed };
-}
-
-/** Whether a failover would lose nothing right now. */
-async function isSafe(app: AppFolder): Promise<boolean> {
-  return (await app.run(['database', 'status'])).code === 0;
 }
 
 async function secretsOf(app: AppFolder): Promise<Map<string, string>> {
@@ -75,10 +60,14 @@ async function loseData(app: AppFolder, spared: string): Promise<string> {
   return data;
 }
 
+const SEVERAL = [
+  ['several servers, with their certificate,', 'topology: replication, memory: 32Mi'],
+  ['a Galera cluster', 'topology: galera, memory: 32Mi'],
+] as const;
+
 for (const [what, database] of [
   ['one server', 'topology: single, memory: 16Mi'],
-  ['several servers, with their certificate,', 'topology: replication, memory: 32Mi'],
-  ...inSoak([['a Galera cluster', 'topology: galera, memory: 32Mi'] as const], []),
+  ...inSoak<readonly (typeof SEVERAL)[number][]>(SEVERAL, []),
 ] as const)
   test(`passwords of ${what} rotate under load, no request fails, and the old ones stop working`, async () => {
     await using app = await AppFolder.create(file(database));

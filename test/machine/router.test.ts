@@ -51,6 +51,10 @@ test('HTTPS is served, and renewed files take effect without a failed request, u
   const port = Number(new URL(url ?? '').port);
   assert.equal(await shownCertificate(HOST, port), 'first');
   assert.equal((await lstat(join(app.state.routing, 'tls.pem'))).mode & 0o777, 0o600);
+  const plain = (await readRecords(app.state.processes)).find(({ id }) => id === ROUTER) ?? assert.fail();
+  const sent = await ask(plain.port, { path: '/a?b', headers: { host: 'shop.example' } });
+  assert.deepEqual([sent.status, sent.headers.location], [308, `https://shop.example:${port}/a?b`]);
+  assert.equal((await ask(plain.port, {})).status, 200, 'services on the machine are not redirected');
   const load = new Http2Load(url ?? '', ['ann', 'ben']);
   const shows = (name: string) => async (): Promise<boolean> => (await shownCertificate(HOST, port)) === name;
   const [second, third] = await Promise.all([
@@ -78,20 +82,6 @@ test('HTTPS is served, and renewed files take effect without a failed request, u
   await load.end();
   assert.deepEqual(load.failures, []);
   assert.ok(load.clients.every(({ connections }) => connections === 1));
-});
-
-test('HTTP clients are redirected to HTTPS, and services on the machine are not', async () => {
-  await using app = await AppFolder.create(counter);
-  await put(app, await makeCertificate('first'));
-  await app.must('up', '--detach');
-  const { url } = await app.status();
-  const record = (await readRecords(app.state.processes)).find(({ id }) => id === ROUTER);
-  assert.ok(record !== undefined);
-  const headers = { host: 'shop.example' };
-  const sent = await ask(record.port, { path: '/a?b', headers });
-  assert.equal(sent.status, 308);
-  assert.equal(sent.headers.location, `https://shop.example:${new URL(url ?? '').port}/a?b`);
-  assert.equal((await ask(record.port, {})).status, 200);
 });
 
 test('a service that calls another by ROUTER_URL with the key reaches the instance that has the session', async () => {

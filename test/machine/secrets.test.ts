@@ -32,9 +32,7 @@ const options = {
   env: { SHELL_SECRET: shell },
 };
 
-test('the state folder and its sockets are private, and so is each file in it', async () => {
-  await using app = await AppFolder.create(file, options);
-  await app.must('up', '--detach');
+async function assertPrivate(app: AppFolder): Promise<void> {
   for (const folder of [app.state.root, app.state.sockets, app.state.generated, app.state.database])
     assert.equal(await modeOf(folder), 0o700, folder);
   assert.equal(await modeOf(join(app.state.sockets, 'control.sock')), 0o600);
@@ -43,9 +41,9 @@ test('the state folder and its sockets are private, and so is each file in it', 
   const own = open.filter((path) => !/^(database\/data|secrets)\//.test(path));
   assert.deepEqual(own, []);
   assert.equal(await modeOf(join(app.state.database, 'data')), 0o700);
-});
+}
 
-test("no secret is in a process's arguments, in a log, or in a command's output", async () => {
+test("the state folder is private, and no secret is in a process's arguments, in a log, or in a command's output", async () => {
   await using app = await AppFolder.create(file, options);
   const said: string[] = [];
   const commands = watchCommands(app);
@@ -55,6 +53,7 @@ test("no secret is in a process's arguments, in a log, or in a command's output"
   };
   await say('up', '--dry-run');
   await say('up', '--detach');
+  await assertPrivate(app);
   const secrets = [mail, shell, ...(await generated(app.state.generated))];
   assert.equal(secrets.length, 2 + 1 + 3, 'the key, and passwords of administrator, migrator and service');
   for (const verb of ['status', 'logs', 'doctor', 'explain alice', 'migrate status'])

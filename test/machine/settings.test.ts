@@ -74,4 +74,10 @@ test('a single server follows its settings, and restarts only for one that needs
     assert.notDeepEqual(serverPids(app), pids);
     assert.equal(app.pids()['web-1'], web);
   });
+
+  await t.test('it gets the memory that its file sets', async () => {
+    await app.edit('32Mi', '64Mi');
+    await app.must('up');
+    assert.equal(await write(app, 'SELECT @@innodb_buffer_pool_size'), String(64 * 2 ** 20));
+  });
 });

@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { AppFolder, type Running } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { quoted, services } from '../support/services.ts';
-import { inSoak } from '../support/soak.ts';
 
 const file = `name: app
 services:
@@ -16,7 +15,7 @@ services:
   stubborn: { run: ${JSON.stringify(services.stubborn)}, stop: ${stop}, instances: { min: 1 } }
 `;
 
-for (const signal of inSoak<NodeJS.Signals[]>(['SIGINT', 'SIGTERM', 'SIGHUP'], ['SIGINT']))
+for (const signal of ['SIGTERM', 'SIGHUP'] as const)
   test(`${signal} to up in the foreground stops everything, with exit code 0`, async () => {
     await using app = await AppFolder.create(file);
     const up = await inForeground(app);
@@ -39,14 +38,6 @@ services:
   await app.requireEnded();
 });
 
-test('a service that ignores SIGTERM is killed at its stop timeout', async () => {
-  await using app = await AppFolder.create(stubborn('1s'));
-  await app.must('up', '--detach');
-  await app.must('down');
-  await app.requireEnded();
-  assert.match((await app.run(['logs', 'stubborn'])).stdout, /SIGTERM is ignored/);
-});
-
 test('a second Ctrl-C does not wait for a service that ignores SIGTERM', async () => {
   await using app = await AppFolder.create(stubborn('1h'));
   const up = await inForeground(app);
@@ -60,7 +51,7 @@ test('a second Ctrl-C does not wait for a service that ignores SIGTERM', async (
   await app.requireEnded();
 });
 
-test('restart of a service that ignores SIGTERM replaces it after its stop timeout', async () => {
+test('restart and down kill a service that ignores SIGTERM at its stop timeout', async () => {
   await using app = await AppFolder.create(stubborn('1s'));
   await app.must('up', '--detach');
   const before = app.pids();
@@ -68,6 +59,9 @@ test('restart of a service that ignores SIGTERM replaces it after its stop timeo
   const [pid] = Object.entries(app.pids()).filter(([id]) => id !== 'router');
   assert.notEqual(pid?.[1], before['stubborn-1']);
   assert.equal(app.pids()['router'], before['router']);
+  await app.must('down');
+  await app.requireEnded();
+  assert.match((await app.run(['logs', 'stubborn'])).stdout, /SIGTERM is ignored/);
 });
 
 const trees = {

@@ -5,12 +5,11 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { killNow, type AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
+import { query, urlOf } from './database.ts';
 import { accept, addEntry, appWith, assertRefused, ready, restore, snapshot } from './storage.ts';
 
 async function hasStandby(app: AppFolder): Promise<void> {
@@ -20,13 +19,6 @@ async function hasStandby(app: AppFolder): Promise<void> {
   });
 }
 
-/** As a client without special privileges. */
-async function query(app: AppFolder, sql: string): Promise<unknown> {
-  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-  await using connection = await createConnection(connectionOptions(url));
-  return (await connection.query(sql))[0];
-}
-
 test('a server whose data is replaced while it runs refuses writes, and restarts once that is accepted', async () => {
   await using app = await appWith('single');
   await app.must('up', '--detach');
@@ -34,11 +26,16 @@ test('a server whose data is replaced while it runs refuses writes, and restarts
   await app.must('down');
   const older = snapshot(app, 'older');
   await app.must('up', '--detach');
+  const { stamp } = await storedData(app.state.database);
   await addEntry(app, 2);
+  await eventually('the epoch rises with writes, so that a snapshot is older after a crash', async () => {
+    const record = await readStampFile(app.state.databaseRecord);
+    return stamp !== undefined && record?.history === stamp.history && record.epoch > stamp.epoch;
+  });
   await restore(app, older);
   await statusWhen(app, 'the server has failed', ({ database }) => database.state === 'failed');
-  await eventually('it refuses writes', () =>
-    query(app, 'DELETE FROM entry WHERE n = 0').then(
+  await eventually('it refuses writes', async () =>
+    query(await urlOf(app), 'DELETE FROM entry WHERE n = 0').then(
       () => false,
       (error: { errno?: number }) => error.errno === 1290,
     ),
@@ -52,17 +49,6 @@ test('a server whose data is replaced while it runs refuses writes, and restarts
   assert.equal(existsSync(app.state.database), false);
   await accept(app);
   assert.equal(await addEntry(app, 4), 1, 'the migrations have run again');
-});
-
-test('the epoch rises with writes, so a snapshot of a running server is older after a crash', async () => {
-  await using app = await appWith('single');
-  await app.must('up', '--detach');
-  const { stamp } = await storedData(app.state.database);
-  await addEntry(app, 1);
-  await eventually('the record has moved on', async () => {
-    const record = await readStampFile(app.state.databaseRecord);
-    return stamp !== undefined && record?.history === stamp.history && record.epoch > stamp.epoch;
-  });
 });
 
 test('data of another installation is refused, corrupt data is left alone, and a removed state folder starts afresh', async () => {
@@ -97,7 +83,7 @@ test('members become a single server, unless the first one is empty', async () =
   await using app = await appWith('replication');
   await app.must('up', '--detach');
   await hasStandby(app);
-  await query(app, 'INSERT INTO entry VALUES (1)');
+  await query(await urlOf(app), 'INSERT INTO entry VALUES (1)');
   await app.must('down');
   const [data, aside] = [join(app.state.database, 'data'), join(app.path, 'aside')];
   execFileSync('mv', [data, aside]);
@@ -114,14 +100,14 @@ test('running members continue when the folder of the first one is removed', asy
   await using app = await appWith('replication');
   await app.must('up', '--detach');
   await hasStandby(app);
-  await query(app, 'INSERT INTO entry VALUES (1)');
+  await query(await urlOf(app), 'INSERT INTO entry VALUES (1)');
   await app.must('database', 'switchover');
   await hasStandby(app);
   await rm(app.state.database, { recursive: true, maxRetries: 5 });
   killNow(app.pids()['database'] ?? 0);
   await eventually('it has a clone', () => existsSync(join(app.state.database, 'data')));
   await hasStandby(app);
-  assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
+  assert.deepEqual(await query(await urlOf(app), 'SELECT n FROM entry'), [{ n: 1 }]);
 });
 
 test('an older first member does not continue as a single server', async () => {
@@ -129,7 +115,7 @@ test('an older first member does not continue as a single server', async () => {
   const run = async (entry: number): Promise<void> => {
     await app.must('up', '--detach');
     await hasStandby(app);
-    await query(app, `INSERT INTO entry VALUES (${entry})`);
+    await query(await urlOf(app), `INSERT INTO entry VALUES (${entry})`);
     await app.must('down');
   };
   await run(1);

@@ -1,4 +1,4 @@
-/** Shared helpers of the machine tests: seeded randomness, a process watcher, and database access. */
+/** Shared helpers of the machine tests: calls of users, a process watcher, and database access. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
@@ -23,17 +23,6 @@ export async function callAll(port: number, users: readonly string[]): Promise<M
     return [user, JSON.parse(body) as Counted];
   });
   return new Map(await Promise.all(calls));
-}
-
-/** A small generator of numbers from 0 to 1, the same ones for the same seed (mulberry32). */
-export function generator(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
-  };
 }
 
 const WATCH_INTERVAL_MS = 20;

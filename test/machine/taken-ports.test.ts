@@ -23,16 +23,25 @@ router: { port: ${port} }
 database: { topology: single, memory: 16Mi }
 `;
 
-test('the router moves to another port when its own is taken and the file does not set it', async () => {
+test('the router and the database move when their ports are taken, and services get the new one', async () => {
   await using app = await AppFolder.create(file(0));
   await app.must('up', '--detach');
   const before = await app.routerPort();
-  await using _ = await takeOver(app, 'router', before);
+  await using listeners = new AsyncDisposableStack();
+  listeners.use(await takeOver(app, 'router', before));
   const { url } = await statusWhen(app, 'another port', ({ url: found, state }) => {
     return state === 'ready' && found !== null && Number(new URL(found).port) !== before;
   });
   const answers = await callAll(Number(new URL(url ?? '').port), ['ann']);
   assert.equal(answers.size, 1);
+
+  const { database, services: earlier } = await app.status();
+  listeners.use(await takeOver(app, 'database', Number(database.address?.split(':').at(-1))));
+  const after = await statusWhen(app, 'another port', ({ state, database: { address } }) => {
+    return state === 'ready' && address !== database.address;
+  });
+  assert.equal(after.database.state, 'ready');
+  assert.notEqual(after.services[0]?.instances[0]?.pid, earlier[0]?.instances[0]?.pid);
 });
 
 test('a router port that the file sets is waited for, and the process that uses it is named', async () => {
@@ -71,18 +80,6 @@ test('of two applications that start together one gets the port, and no HAProxy 
   await winner.edit('router: {', 'router: { host: 0.0.0.0,');
   await winner.must('up', '--detach');
   assert.equal((await ask(port, { host: '127.0.0.2' })).status, 200);
-});
-
-test('the database moves to another port when its own is taken, and services get the new one', async () => {
-  await using app = await AppFolder.create(file(0));
-  await app.must('up', '--detach');
-  const { database, services: before } = await app.status();
-  await using _ = await takeOver(app, 'database', Number(database.address?.split(':').at(-1)));
-  const after = await statusWhen(app, 'another port', ({ state, database: { address } }) => {
-    return state === 'ready' && address !== database.address;
-  });
-  assert.equal(after.database.state, 'ready');
-  assert.notEqual(after.services[0]?.instances[0]?.pid, before[0]?.instances[0]?.pid);
 });
 
 /** Kills what was started under `id` and listens on its port, all before the controller can look. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'node:test';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
 import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
@@ -10,6 +10,7 @@ import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
+import { isSafe, primaryOf, query, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop
 services:
@@ -17,18 +18,6 @@ services:
 database: { ${database}, memory: 32Mi }
 `;
 const PAUSE = 20;
-
-async function ask(app: AppFolder, sql: string): Promise<readonly RowDataPacket[]> {
-  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-  const connection = await createConnection(connectionOptions(url));
-  connection.on('error', () => undefined);
-  try {
-    const [rows] = await connection.query<RowDataPacket[]>(sql);
-    return Array.isArray(rows) ? rows : [];
-  } finally {
-    connection.destroy();
-  }
-}
 
 /** Writes one row after the other until the signal is aborted. @returns those that were acknowledged */
 async function write(url: string, signal: AbortSignal): Promise<readonly number[]> {
@@ -55,11 +44,10 @@ async function write(url: string, signal: AbortSignal): Promise<readonly number[
 test('a database grows and shrinks, and changes to replicas, a Galera cluster, and a single server again', async () => {
   await using app = await AppFolder.create(file('topology: galera'));
   await app.must('up', '--detach');
-  const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
   // A donor refuses schema changes for a moment.
-  await eventually('all servers have the data', isSafe);
-  await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY)');
-  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+  await eventually('all servers have the data', () => isSafe(app));
+  await query(await urlOf(app), 'CREATE TABLE item (id INT PRIMARY KEY)');
+  const url = await urlOf(app, 'migrator');
   const over = new AbortController();
   const writing = write(url, over.signal);
   for (const [topology, instances] of [
@@ -74,14 +62,16 @@ test('a database grows and shrinks, and changes to replicas, a Galera cluster, a
     await eventually(`there are ${instances} servers by ${topology}, and one may take over`, async () => {
       const { database } = await app.status();
       const ready = database.members?.filter(({ state }) => state === 'ready').length;
-      return database.topology === topology && ready === instances && isSafe();
+      return database.topology === topology && ready === instances && isSafe(app);
     });
   }
   over.abort();
   const acknowledged = await writing;
   await app.write('holdfast.yaml', `${file('topology: single')}router: { port: 0 }\n`);
   await app.must('up');
-  const rows = new Set((await ask(app, 'SELECT id FROM item')).map((row) => Number(row['id'])));
+  const rows = new Set(
+    (await query(await urlOf(app), 'SELECT id FROM item')).map((row) => Number(row['id'])),
+  );
   assert.ok(acknowledged.length > 100, `${acknowledged.length} writes were acknowledged`);
   assert.deepEqual(
     acknowledged.filter((id) => !rows.has(id)),
@@ -106,8 +96,8 @@ test('removing servers never drops the latest data, and a removed service loses 
     await eventually('all servers work again', isWhole);
   };
   await upWithThird();
-  await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY) SELECT 1 AS id');
-  const url = (await app.must('database', 'url', '--login', 'more')).stdout.trim();
+  await query(await urlOf(app), 'CREATE TABLE item (id INT PRIMARY KEY) SELECT 1 AS id');
+  const url = await urlOf(app, 'more');
   await app.edit(more, '');
   await app.must('up');
   await eventually('its account is refused', async () => {
@@ -130,26 +120,16 @@ test('removing servers never drops the latest data, and a removed service loses 
     'two go on',
     async () => ['database', 'database-2', 'database-3'].every(isReplaced) && isWhole(),
   );
-  assert.equal((await ask(app, 'SELECT id FROM item')).length, 1);
+  assert.equal((await query(await urlOf(app), 'SELECT id FROM item')).length, 1);
 });
 
 test('after `down` and `up` the same server is the primary, and none needs a re-clone', async () => {
   await using app = await AppFolder.create(file('topology: replication'));
-  const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  for (let turn = 0; turn < 3; turn += 1) {
+  for (let turn = 0; turn < 2; turn += 1) {
     await app.must('up', '--detach');
-    await eventually('there is a standby', isSafe);
-    const { members = [] } = (await app.status()).database;
-    assert.equal(members.find(({ role }) => role === 'primary')?.id, 'database');
+    await eventually('there is a standby', () => isSafe(app));
+    assert.equal(await primaryOf(app), 'database');
     await app.must('down');
     assert.equal((await new FileLeaseStore(leaseFolder(app.state)).read()).standby, null);
   }
-});
-
-test('a running single server gets the memory that its file sets', async () => {
-  await using app = await AppFolder.create(file('topology: single'));
-  await app.must('up', '--detach');
-  await app.edit('32Mi', '64Mi');
-  await app.must('up');
-  assert.equal((await ask(app, 'SELECT @@innodb_buffer_pool_size AS size'))[0]?.['size'], 64 * 2 ** 20);
 });

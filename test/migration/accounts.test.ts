@@ -1,27 +1,17 @@
 /** Another account sees the same applied migrations. What it may not see is reported, and not treated as drift. */
 
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { previewMigrations } from '../../src/migration/preview.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
 import { verifySchema } from '../../src/migration/verify.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
-import { isMariadb11, setOf, withDatabase, type TestDatabase } from './support.ts';
+import { isMariadb11, setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
-let server: TestServer;
-let temporary: string;
+const server = await sharedServer();
+const temporary = await lintFolder();
 const signal = new AbortController().signal;
-before(async () => {
-  server = await startMariadb();
-  temporary = await lintFolder();
-});
-after(async () => {
-  await server.close();
-  await rm(temporary, { recursive: true, force: true });
-});
 
 const objects = `CREATE TABLE t (id INT PRIMARY KEY, n INT);
 CREATE VIEW v AS SELECT id FROM t;

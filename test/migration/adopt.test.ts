@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -15,13 +15,9 @@ import { flywayChecksum } from '../../src/migration/adopt/flyway-checksum.ts';
 import { readFlywayChecksums, readForeignHistory } from '../../src/migration/adopt/read-foreign-history.ts';
 import { adoptHistory } from '../../src/migration/adopt/decide.ts';
 import { readMigrations } from '../../src/migration/files/source.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { sharedServer } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 /** An empty database, and a connection to it for the test. */
 async function withEmptyDatabase(work: (admin: Connection) => Promise<void>): Promise<void> {

@@ -1,19 +1,14 @@
 /** Tests which rows a backfill processes when the application inserts meanwhile, and that it terminates. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const fill = (mark: string): MigrationSet =>
   setOf({

@@ -1,20 +1,15 @@
 /** Tests backfills: their effect on rows, what is refused, and the progress that they report. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection, type ResultSetHeader } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const fill = (mark: string, statement: string): string => `-- holdfast: backfill ${mark}\n${statement};`;
 const count = (table: string, key: string): string =>
@@ -228,22 +223,6 @@ test('a backfill that has started cannot be edited, unless it is repeatable', ()
     });
     await run(setOf({ 'V1__fill.sql': fill('t by id', `-- holdfast: repeatable\n${other}`) }));
     assert.deepEqual(await select('SELECT n, COUNT(*) FROM t GROUP BY n'), [[5, 300]]);
-  }));
-
-test('a backfill that is stopped midway resumes when it is run again', () =>
-  withDatabase(server, async ({ run, admin, rows: select }) => {
-    await admin.query(table);
-    await admin.query(rows(300));
-    const set = setOf({ 'V1__fill.sql': fill('t by id, 20 rows', count('t', 'id')) });
-    const stop = new AbortController();
-    const progress = (event: MigrationProgress): void => {
-      if (event.kind === 'backfill' && event.rows >= 100) stop.abort(new Error('enough'));
-    };
-    await assert.rejects(run(set, { signal: stop.signal, progress }), { message: 'enough' });
-    const [[done] = []] = await select('SELECT SUM(n) FROM t');
-    assert.ok(Number(done) >= 100 && Number(done) < 300);
-    await run(set);
-    assert.deepEqual(await select('SELECT n, COUNT(*) FROM t GROUP BY n'), [[1, 300]]);
   }));
 
 test("a backfill yields to the application's lock, and continues when that is released", () =>

@@ -71,29 +71,6 @@ async function says(verb: Verb, words: RegExp): Promise<void> {
   );
 }
 
-test('pending migrations are applied, and a second run has nothing to do', async () => {
-  await using first = await run(set);
-  assert.deepEqual(
-    [(await first.ended).code, (await first.ended).stdout],
-    [0, '2 migrations applied, 0 had been before\n'],
-  );
-  await using second = await run(set, '--json');
-  const { code, stdout } = await second.ended;
-  assert.equal(code, 0);
-  const report = JSON.parse(stdout) as { applied: unknown[]; before: number };
-  assert.deepEqual([report.applied, report.before], [[], 2]);
-});
-
-test('a failed statement makes a run exit with 2, and the end of its output says which and why', async () => {
-  await using running = await run(failing);
-  const { code, stderr } = await running.ended;
-  assert.equal(code, 2);
-  assert.match(
-    stderr.slice(-2_000),
-    /V2__name\.sql:2: Table 'app\.membre' doesn't exist\n\s+ALTER TABLE membre/,
-  );
-});
-
 test('invalid files make a run exit with 2, and the message fits its limit', async () => {
   await using running = await run(
     Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`V${n}_ä${'é'.repeat(20)}.sql`, 'SELECT 1;'])),
@@ -104,35 +81,15 @@ test('invalid files make a run exit with 2, and the message fits its limit', asy
   assert.ok(Buffer.byteLength(stderr) < 2_000, stderr);
 });
 
-test('an applied file that was changed makes run and wait exit with 2', async () => {
-  assert.equal(await codeOf(run(set)), 0);
-  const changed = { ...set, 'V1__members.sql': 'CREATE TABLE member (id BIGINT PRIMARY KEY);' };
-  for (const verb of [run(changed), wait(changed)]) {
-    await using running = await verb;
-    const { code, stderr } = await running.ended;
-    assert.equal(code, 2);
-    assert.match(stderr, /V1__members\.sql:1: statement 1 differs/);
-  }
-});
-
-test('without a database a run times out with exit code 1, and an invalid option gives 2', async () => {
+test('without a database a run times out, or begins and ends when it is there, as does a wait', async () => {
   await server.stop();
-  try {
-    await using running = await run(set, '--wait', '1s');
-    const { code, stderr } = await running.ended;
-    assert.equal(code, 1);
-    assert.match(
-      stderr,
-      /gave up after 1 s: the database mysql:\/\/holdfast-migrator:\*\*\*@.* does not respond/,
-    );
-    assert.equal(await codeOf(run(set, '--wait', 'long')), 2);
-  } finally {
-    await server.start();
-  }
-});
-
-test('run and wait begin before the database does, and end when it is migrated', async () => {
-  await server.stop();
+  await using impatient = await run(set, '--wait', '1s');
+  assert.equal((await impatient.ended).code, 1);
+  assert.match(
+    impatient.output(),
+    /gave up after 1 s: the database mysql:\/\/holdfast-migrator:\*\*\*@.* does not respond/,
+  );
+  assert.equal(await codeOf(run(set, '--wait', 'long')), 2);
   await using waiting = await wait(set);
   await says(waiting, /waiting for 0 s: the database .* can't be reached/);
   await using running = await run(set);
@@ -170,8 +127,16 @@ test("a wait continues without a journal, during another migrator's run, and unt
   assert.equal((await waiting.ended).code, 0);
 });
 
-test('a failed migration fails the wait with 1 and the statement; an edited one is waited for', async () => {
-  assert.equal(await codeOf(run(failing)), 2);
+test('a failed migration fails the run with 2 and the wait with 1, and both name the statement; an edited one is waited for', async () => {
+  await using failed = await run(failing);
+  assert.equal((await failed.ended).code, 2);
+  assert.match(
+    failed.output().slice(-2_000),
+    /V2__name\.sql:2: Table 'app\.membre' doesn't exist\n\s+ALTER TABLE membre/,
+  );
+  await using patient = await wait(failing, '--through-failures', '--timeout', '1s');
+  assert.equal((await patient.ended).code, 1);
+  assert.match(patient.output(), /gave up after 1 s: a migration failed: V2__name\.sql:2/);
   await using held = await wait(failing);
   const { code, stderr } = await held.ended;
   assert.equal(code, 1);
@@ -204,14 +169,6 @@ test('a wait through failures reports each failure once, and ends when it is fix
   assert.equal(failures(), 2);
 });
 
-test('a wait through failures times out and says what failed', async () => {
-  assert.equal(await codeOf(run(failing)), 2);
-  await using waiting = await wait(failing, '--through-failures', '--timeout', '2s');
-  const { code, stderr } = await waiting.ended;
-  assert.equal(code, 1);
-  assert.match(stderr, /gave up after 2 s: a migration failed: V2__name\.sql:2/);
-});
-
 test('a database that is ahead is fine, and a hole is an error', async () => {
   assert.equal(await codeOf(run(later)), 0);
   assert.equal(await codeOf(wait(set)), 0);
@@ -220,13 +177,6 @@ test('a database that is ahead is fine, and a hole is an error', async () => {
   const { code, stderr } = await waiting.ended;
   assert.equal(code, 2);
   assert.match(stderr, /V1\.5__late\.sql has not been applied, but the later version 3 has/);
-});
-
-test('a wait times out and says what it waited for', async () => {
-  await using waiting = await wait(set, '--timeout', '1s');
-  const { code, stderr } = await waiting.ended;
-  assert.equal(code, 1);
-  assert.match(stderr, /gave up after 1 s: 0 of 2 migrations are applied, next is V1__members\.sql/);
 });
 
 test('SIGTERM ends a wait at once', async () => {
@@ -255,10 +205,7 @@ test('SIGTERM stops a run and its statement, and the next run resumes from there
   const { code, stderr } = await running.ended;
   assert.equal(code, 1);
   assert.match(stderr, /interrupted by a signal/);
-  await until(
-    () => 'the statement has ended',
-    async () => !(await sleeps()),
-  );
+  await until('the statement has ended', async () => !(await sleeps()));
   const quick = { ...members, 'V2__slow.sql': 'INSERT INTO member VALUES (7);' };
   assert.equal(await codeOf(run(quick)), 0);
 });
@@ -313,6 +260,8 @@ test('a folder is named without --folder everywhere, and asked for where it is m
     return [code, code === 0 ? stdout : stderr];
   };
   assert.deepEqual(await said('run', folder), [0, '1 migration applied, 0 had been before\n']);
+  const [, report] = await said('run', folder, '--json');
+  assert.partialDeepStrictEqual(JSON.parse(String(report)), { applied: [], before: 1 });
   assert.deepEqual(await said('wait', folder), [0, '1 migration is applied\n']);
   const empty = await folderOf({});
   assert.deepEqual(await said('run', empty), [

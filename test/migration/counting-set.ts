@@ -74,14 +74,3 @@ export async function requireAppliedOnce(rows: Rows, statements = countingStatem
   const count = "SELECT COUNT(*) FROM holdfast_migration WHERE state = 'applied'";
   assert.deepEqual(await rows(count), [[statements]]);
 }
-
-/** A small seeded generator of numbers from 0 to 1 (mulberry32). */
-export function generator(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
-  };
-}

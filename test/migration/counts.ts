@@ -3,7 +3,7 @@
  * through environment variables and gets progress reports.
  */
 
-import { generator } from './counting-set.ts';
+import { randomFrom } from '../support/random.ts';
 
 /** Returns the count from the variable HOLDFAST_`name`, or else `sample`. */
 export function countOf(name: string, sample: number): number {
@@ -12,7 +12,8 @@ export function countOf(name: string, sample: number): number {
 
 /** Returns a generator of numbers from 0 to 1, seeded by HOLDFAST_SEED. */
 export function seeded(): () => number {
-  return generator(countOf('SEED', 1));
+  const random = randomFrom(countOf('SEED', 1));
+  return () => random.next();
 }
 
 /** Reports on stderr how many rounds of a long run have been checked. */

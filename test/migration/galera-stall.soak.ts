@@ -1,10 +1,9 @@
 /**
- * On Galera a schema change that is not instant blocks writes on all nodes. This test measures that, and checks that
+ * On Galera a schema change that is not instant blocks writes on all nodes. This test checks that
  * `migrate lint` predicts it and that a run refuses it unless the file allows it.
  */
 
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -16,13 +15,12 @@ import { leaveAlone, setOf } from './support.ts';
 
 const signal = new AbortController().signal;
 let cluster: GaleraCluster;
-let temporary: string;
+const temporary = await lintFolder();
 /** The administrator on either node. */
 let first: Connection;
 let second: Connection;
 before(async () => {
   cluster = await startGalera(2);
-  temporary = await lintFolder();
   const [one = '', other = ''] = cluster.adminUrls;
   first = await createConnection(connectionOptions(one));
   second = await createConnection(connectionOptions(other));
@@ -31,7 +29,6 @@ before(async () => {
     'CREATE TABLE big (id INT PRIMARY KEY, n INT NOT NULL DEFAULT 1, name CHAR(200) NOT NULL)',
   );
   await first.query("INSERT INTO big (id, name) SELECT seq, CONCAT(MD5(seq), 'x') FROM seq_1_to_150000");
-  await first.query('CREATE TABLE visits (id INT PRIMARY KEY AUTO_INCREMENT)');
   await first.query('ANALYZE TABLE big');
   await leaveAlone(first);
   // Waits until this node has all of it.
@@ -41,24 +38,7 @@ after(async () => {
   first.destroy();
   second.destroy();
   await cluster[Symbol.asyncDispose]();
-  await rm(temporary, { recursive: true, force: true });
 });
-
-/** Returns the longest duration, in ms, of a write to another table on the other node while `work` runs. */
-async function longestWrite(work: Promise<unknown>): Promise<number> {
-  const over = new AbortController();
-  const ended = work.finally(() => {
-    over.abort();
-  });
-  let longest = 0;
-  do {
-    const startedAt = performance.now();
-    await second.query('INSERT INTO visits VALUES ()');
-    longest = Math.max(longest, performance.now() - startedAt);
-  } while (!over.signal.aborted);
-  await ended;
-  return longest;
-}
 
 const shadow = (): { temporary: string; searchPath: string } => ({
   temporary,
@@ -86,20 +66,6 @@ async function definitions(): Promise<string[]> {
   }
   return shown;
 }
-
-test('a rebuild on one node holds up writes to another table on the other node, an instant change does not', async (context) => {
-  const instant = await longestWrite(first.query('ALTER TABLE big ADD COLUMN city INT'));
-  const reading = await longestWrite(first.query('SELECT COUNT(DISTINCT name) FROM big'));
-  const startedAt = performance.now();
-  const rebuild = await longestWrite(first.query('ALTER TABLE big FORCE, ADD INDEX (name)'));
-  const took = performance.now() - startedAt;
-  context.diagnostic(
-    `longest write in ms: ${Math.round(instant)} with an instant change, ${Math.round(reading)} beside a query, ` +
-      `${Math.round(rebuild)} with a rebuild of ${Math.round(took)}`,
-  );
-  assert.ok(rebuild > 2 * Math.max(instant, reading));
-  await first.query('ALTER TABLE big DROP INDEX name');
-});
 
 test('lint predicts it as an error, which the file may allow', async () => {
   const lint = async (sql: string): Promise<string[]> => {

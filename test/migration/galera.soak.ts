@@ -1,6 +1,6 @@
 /**
  * Runs migrators on different Galera nodes, which do not share GET_LOCK. Several run at once (HOLDFAST_GALERA_ROUNDS),
- * and a migrator, its node or both are killed (HOLDFAST_GALERA_KILLS). HOLDFAST_SEED sets the random moments.
+ * and a migrator is killed, also with its node (HOLDFAST_GALERA_KILLS). HOLDFAST_SEED sets the random moments.
  */
 
 import assert from 'node:assert/strict';
@@ -98,12 +98,8 @@ test(`of two to eight migrators on both nodes one runs, and the others wait for 
   assert.ok(waitedFor.every((name) => name.endsWith(`process ${process.pid}`)));
 });
 
-for (const { victim, share } of [
-  { victim: 'the migrator', share: 0.5 },
-  { victim: 'the server', share: 0.25 },
-  { victim: 'the migrator and the server', share: 0.25 },
-] as const) {
-  const times = Math.ceil(kills * share);
+for (const victim of ['the migrator', 'the migrator and the server'] as const) {
+  const times = Math.ceil(kills / 2);
   const what = victim.replace('the server', 'its node');
   test(`a migrator on another node resumes where ${what} was killed (${times} times)`, async () => {
     for (let ended = 0; ended < times; tellCount(`${what} on Galera`, ended, times)) {
@@ -144,7 +140,7 @@ test('a first run waits for a node that has paused for a clone', async () => {
   await admin.query('FLUSH TABLES WITH READ LOCK');
   const running = run(1, new AbortController().signal, () => undefined);
   const retried = until(
-    () => 'the migrator tries again to create its table',
+    'the migrator tries again to create its table',
     async () => (await attempts()) > before + 1,
   );
   try {

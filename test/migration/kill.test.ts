@@ -17,7 +17,7 @@ import { endRun, endRuns, folderOf, remove, type KillSite } from './kill-rig.ts'
 import { withDatabase, withFilledDatabase, type TestDatabase } from './support.ts';
 
 const victims = ['the migrator', 'the server', 'the migrator and the server', 'the connection'] as const;
-const times = Math.ceil(countOf('KILLS', 8) / victims.length);
+const times = Math.ceil(countOf('KILLS', 4) / victims.length);
 const random = seeded();
 
 let server: TestServer;

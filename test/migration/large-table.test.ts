@@ -1,18 +1,13 @@
 /** A large table is not copied unless the file allows it. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { MigrationFailure } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 /** Everything with more than a page is large here. */
 const largeBytes = 20_000;

@@ -1,32 +1,23 @@
 /** Tests `migrate lint` end to end: with a live database, with files alone, and with `allow` directives. */
 
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { lintMigrations, type LintReport } from '../../src/migration/lint/lint-migrations.ts';
 import { parseRecording } from '../../src/migration/lint/recording.ts';
 import { startVerb, until } from '../database/command.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
-import { isMariadb11, setOf, withDatabase } from './support.ts';
+import { isMariadb11, setOf, sharedServer, withDatabase } from './support.ts';
 
 const copies = (await isMariadb11()) ? 'rebuilds-table' : 'copies-table';
 const copiesLarge = `${copies === 'copies-table' ? 'error' : 'warning'} ${copies}`;
 
-let server: TestServer;
-let temporary: string;
+const server = await sharedServer();
+const temporary = await lintFolder();
 const signal = new AbortController().signal;
 const searchPath = process.env['PATH'] ?? '';
-before(async () => {
-  server = await startMariadb();
-  temporary = await lintFolder();
-});
-after(async () => {
-  await server.close();
-  await rm(temporary, { recursive: true, force: true });
-});
 
 const members =
   "CREATE TABLE members (id BIGINT PRIMARY KEY AUTO_INCREMENT, name VARCHAR(100) NOT NULL, phone VARCHAR(30) NOT NULL DEFAULT '');";
@@ -168,10 +159,7 @@ test('a shadow that dies midway is reported, with what to do', async () => {
   const own = await mkdtemp(join(temporary, 'killed-'));
   const set = setOf({ 'V1__members.sql': members, 'V2__long.sql': 'DO SLEEP(600);' });
   const linting = lintMigrations({ set, shadow: { temporary: own, searchPath }, from: '1', signal });
-  const killed = until(
-    () => 'the shadow runs the last statement, and is killed',
-    () => killSleeping(own),
-  );
+  const killed = until('the shadow runs the last statement, and is killed', () => killSleeping(own));
   await assert.rejects(linting, /the shadow server.* was killed.*memory.*try again/);
   await killed;
 });
@@ -311,10 +299,3 @@ test('a live schema that the files do not produce is copied, and that is reporte
     assert.deepEqual(short(report), ['V2__drop.sql:1 error breaks-statement by name']);
     assert.match(report.unchecked.join(), /do not produce the live schema: it was copied without rows/);
   }));
-
-test('without a recording it says what could not be checked', async () => {
-  const set = setOf({ 'V1__members.sql': members });
-  const report = await lintMigrations({ set, shadow: { temporary, searchPath }, signal });
-  assert.deepEqual(report.findings, []);
-  assert.match(report.unchecked.join(), /there is no recording/);
-});

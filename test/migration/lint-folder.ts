@@ -1,15 +1,18 @@
 /** The folder for the lint tests' shadows, which spend much of their time waiting for files. */
 
-import { mkdtemp, statfs } from 'node:fs/promises';
+import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { after } from 'node:test';
 
 const memory = '/dev/shm';
 const enoughBytes = 2 ** 30;
 
-/** Returns a new folder, in memory if there is enough space. */
+/** Returns a new folder, in memory if there is enough space. It is removed after the calling file's tests. */
 export async function lintFolder(): Promise<string> {
-  return mkdtemp(join((await hasRoom()) ? memory : tmpdir(), 'holdfast-lint-test-'));
+  const folder = await mkdtemp(join((await hasRoom()) ? memory : tmpdir(), 'holdfast-lint-test-'));
+  after(() => rm(folder, { recursive: true, force: true }));
+  return folder;
 }
 
 async function hasRoom(): Promise<boolean> {

@@ -1,7 +1,6 @@
 /** Runs `migrate lint` over the corpus of schema changes, on one shadow. */
 
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { readSession, type SqlSessionSettings } from '../../src/migration/connection/connect.ts';
 import { observeBaseline, type ReplayBaseline } from '../../src/migration/lint/replay/baseline.ts';
@@ -27,7 +26,6 @@ const STEP = inSoak(1, 8);
 const schema = atOnce(corpus.schema);
 const signal = new AbortController().signal;
 const searchPath = process.env['PATH'] ?? '';
-let folder: string;
 let shadow: ShadowServer;
 let session: SqlSessionSettings;
 let place: LintContext;
@@ -35,8 +33,10 @@ let place: LintContext;
 let usual: ReplayBaseline;
 const createDatabase = 'CREATE DATABASE app CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci';
 
+// The shadow has to end before its folder is removed, and hooks run in their order.
+after(() => shadow[Symbol.asyncDispose]());
+const folder = await lintFolder();
 before(async () => {
-  folder = await lintFolder();
   const live = await standaloneSettings(searchPath);
   shadow = await startShadow({
     temporary: folder,
@@ -48,10 +48,6 @@ before(async () => {
   place = { ...(await openConnections(shadow, session)), database: 'app', session, signal };
   await prepare('');
   usual = await observe(corpus.queries);
-});
-after(async () => {
-  await shadow[Symbol.asyncDispose]();
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** Recreates the database. */

@@ -1,23 +1,19 @@
 /** A control for the kill tests: they must catch a migrator that writes its journal too late. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { randomFrom } from '../support/random.ts';
 import { Killed, migrateCarelessly } from './careless-migrator.ts';
-import { countingFiles, countingStatements, generator, requireAppliedOnce } from './counting-set.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { countingFiles, countingStatements, requireAppliedOnce } from './counting-set.ts';
+import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
 const rounds = 12;
-const random = generator(1);
+const random = randomFrom(1);
 const set = setOf(countingFiles);
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 /** Runs it on its own connection, which a kill closes too. */
 async function run({ url }: TestDatabase, mayGoOn: () => boolean): Promise<void> {
@@ -42,7 +38,7 @@ async function isCaught(): Promise<boolean> {
 }
 
 async function isWrong(database: TestDatabase): Promise<boolean> {
-  let left = 1 + Math.floor(random() * 3 * countingStatements);
+  let left = 1 + Math.floor(random.next() * 3 * countingStatements);
   await assert.rejects(
     run(database, () => (left -= 1) > 0),
     Killed,

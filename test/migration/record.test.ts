@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { rm, stat, readFile, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -13,23 +13,15 @@ import { recordingText, type RecordedStatement } from '../../src/migration/lint/
 import { recordStatements, type StatementRecord } from '../../src/migration/record/record-statements.ts';
 import { ServerLog } from '../../src/migration/record/server-log.ts';
 import { startVerb, until } from '../database/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { startMariadb, testAccounts } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
 import { recordedDuring } from './recorded.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
-let server: TestServer;
-let temporary: string;
+const server = await sharedServer();
+const temporary = await lintFolder();
 const searchPath = process.env['PATH'] ?? '';
 const never = new AbortController().signal;
-before(async () => {
-  server = await startMariadb();
-  temporary = await lintFolder();
-});
-after(async () => {
-  await server.close();
-  await rm(temporary, { recursive: true, force: true });
-});
 
 const members = `CREATE TABLE members (
   id BIGINT PRIMARY KEY AUTO_INCREMENT, name VARCHAR(100) NOT NULL UNIQUE, phone VARCHAR(30) NOT NULL DEFAULT '',
@@ -238,10 +230,7 @@ test('a recorder that hangs is not waited for: the server restores everything wh
   withDatabase(server, async (database) => {
     const before = await settings(database);
     const { log } = await ServerLog.open({ url: server.url(), limitSeconds: 1, signal: never });
-    await until(
-      () => 'the server has put everything back',
-      () => log.isOver,
-    );
+    await until('the server has put everything back', () => log.isOver);
     assert.deepEqual(await settings(database), before);
     await log.close();
   }));
@@ -268,10 +257,7 @@ test('if the guard connection is killed, the recorder restores everything', () =
       "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE = 'User lock'",
     );
     await database.admin.query(`KILL ${String(guard)}`);
-    await until(
-      () => 'the recorder notices',
-      () => log.isOver,
-    );
+    await until('the recorder notices', () => log.isOver);
     await log.close();
     assert.deepEqual(await settings(database), before);
   }));
@@ -299,7 +285,7 @@ test('the command writes an owner-only file and adds to it, and leaves the serve
       };
       assert.equal(await record('SIGKILL'), null);
       await until(
-        () => 'the server has put everything back',
+        'the server has put everything back',
         async () => JSON.stringify(await settings(database)) === JSON.stringify(before),
       );
       assert.equal(await record('SIGINT'), 0);

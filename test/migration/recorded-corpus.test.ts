@@ -4,17 +4,15 @@
  */
 
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import type { StatementRecording } from '../../src/migration/lint/recording.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { parameterValue, readCorpus, type CorpusChange } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
 import { recordedDuring } from './recorded.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const corpus = readCorpus();
 const searchPath = process.env['PATH'] ?? '';
@@ -24,16 +22,8 @@ const wanted = Number(process.env['HOLDFAST_RECORDED_CHANGES'] ?? '2');
 /** Synthetic values cannot reveal these: a difference in letter case, and rows of only one category. */
 const notShown = new Set(['case-sensitive-key', 'filter-view']);
 
-let server: TestServer;
-let temporary: string;
-before(async () => {
-  server = await startMariadb();
-  temporary = await lintFolder();
-});
-after(async () => {
-  await server.close();
-  await rm(temporary, { recursive: true, force: true });
-});
+const server = await sharedServer();
+const temporary = await lintFolder();
 
 /** Changes of the common schema for which the common queries are sent, spread over the corpus. */
 function sample(): (readonly [string, CorpusChange])[] {

@@ -4,18 +4,13 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { OperationError } from '../../src/base/errors.ts';
 import { MigrationFailure } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const set = setOf({
   'V1__t.sql': 'CREATE TABLE t (id INT PRIMARY KEY);\nINSERT INTO t VALUES (1);',

@@ -1,20 +1,15 @@
 /** The phases of a release against a real server: what is applied when, and what instances wait for. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { tmpdir } from 'node:os';
 import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
 import { waitForMigrations } from '../../src/migration/wait.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const shadow = { temporary: tmpdir(), searchPath: process.env['PATH'] ?? '' };
 const columns =

@@ -1,18 +1,13 @@
 /** A clean server shutdown in the middle of a statement is not treated as a failure of that statement. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { OperationError } from '../../src/base/errors.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import { until } from '../database/command.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase, withFilledDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, withFilledDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 /** It lasts until the test has seen enough of it. */
 const patience = 'SLEEP(IF((SELECT COUNT(*) FROM hurry) > 0, 0, 600))';
@@ -32,15 +27,12 @@ for (const [what, statement] of Object.entries(statements)) {
     });
     await withDatabase(server, async ({ run, rows: select }) => {
       const running = assert.rejects(run(set), OperationError);
-      await until(
-        () => 'the statement runs',
-        async () => {
-          const [[count] = []] = await select(
-            "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'",
-          );
-          return Number(count) > 0;
-        },
-      );
+      await until('the statement runs', async () => {
+        const [[count] = []] = await select(
+          "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'",
+        );
+        return Number(count) > 0;
+      });
       await server.stop();
       await running;
     });

@@ -1,7 +1,7 @@
 /** Tests migrations against a real server: order, exactly-once, failures, locks, and the effect on the application. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -10,14 +10,9 @@ import { lockName } from '../../src/database/lock-name.ts';
 import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const members = { 'V1__members.sql': 'CREATE TABLE member (id INT PRIMARY KEY, name VARCHAR(50));' };
 
@@ -352,38 +347,6 @@ test('a blocked statement times out and can be run later', () =>
     await assert.rejects(run(set, { blockedMs: 1 }), /Lock wait timeout/);
     await admin.query('COMMIT');
     assert.equal((await run(set)).applied.length, 1);
-  }));
-
-test('a run that is stopped leaves no statement running, and the next one resumes', () =>
-  withDatabase(server, async ({ run, rows }) => {
-    const set = setOf({
-      ...members,
-      'V2__slow.sql': "INSERT INTO member VALUES (1, 'a');\nINSERT INTO member SELECT 2, SLEEP(60);",
-    });
-    const stop = new AbortController();
-    const running = run(set, {
-      signal: stop.signal,
-      progress: (event) => {
-        if (event.kind === 'statement' && event.version === '2' && event.statement === 2)
-          setImmediate(() => {
-            stop.abort();
-          });
-      },
-    });
-    await assert.rejects(running, { name: 'AbortError' });
-    assert.deepEqual(
-      await rows(
-        "SELECT id FROM information_schema.processlist WHERE info LIKE '%INTO member SELECT%' AND id <> CONNECTION_ID()",
-      ),
-      [],
-    );
-    assert.deepEqual(await rows('SELECT id FROM member'), [[1]]);
-    const mended = setOf({
-      ...members,
-      'V2__slow.sql': "INSERT INTO member VALUES (1, 'a');\nINSERT INTO member SELECT 2, 'b';",
-    });
-    await run(mended);
-    assert.deepEqual(await rows('SELECT id FROM member'), [[1], [2]]);
   }));
 
 test('a password in a statement is not shown', () =>

@@ -1,30 +1,20 @@
 /** A shadow rereads only what a statement may have changed, which must give the same result as a full read. */
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readSession } from '../../src/migration/connection/connect.ts';
 import { readLiveSettings } from '../../src/migration/shadow/live-settings.ts';
 import { dryRun, type DryRun } from '../../src/migration/shadow/dry-run.ts';
 import { startShadow } from '../../src/migration/shadow/shadow-server.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { testAccounts } from '../support/mariadb.ts';
 import { migrationHistory } from '../../bench/migration-history.ts';
-import { setOf } from './support.ts';
+import { lintFolder } from './lint-folder.ts';
+import { setOf, sharedServer } from './support.ts';
 
-let server: TestServer;
-let temporary: string;
-before(async () => {
-  server = await startMariadb();
-  temporary = await mkdtemp(join(tmpdir(), 'holdfast-shadows-'));
-});
-after(async () => {
-  await server.close();
-  await rm(temporary, { recursive: true, force: true });
-});
+const server = await sharedServer();
+const temporary = await lintFolder();
 
 const files = {
   'V1__tables.sql': `CREATE TABLE parent (id INT PRIMARY KEY, name INT);

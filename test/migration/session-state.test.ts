@@ -3,17 +3,12 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 const shadow = { temporary: tmpdir(), searchPath: process.env['PATH'] ?? '' };
 const tables = {

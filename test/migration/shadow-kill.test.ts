@@ -45,18 +45,12 @@ test('its mariadbd is gone with it, and the next run removes the folder and appl
   });
   const ended = once(migrator, 'close');
   try {
-    await until(
-      () => 'a shadow runs',
-      async () => (await serversBelow(temporary)) > 0,
-    );
+    await until('a shadow runs', async () => (await serversBelow(temporary)) > 0);
   } finally {
     migrator.kill('SIGKILL');
     await ended;
   }
-  await until(
-    () => 'its shadow has ended',
-    async () => (await serversBelow(temporary)) === 0,
-  );
+  await until('its shadow has ended', async () => (await serversBelow(temporary)) === 0);
   assert.equal((await readdir(temporary)).length, 1);
   await withFilledDatabase(server, async ({ run, rows }) => {
     await run(await readMigrations(folder), {

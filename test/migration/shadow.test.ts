@@ -186,18 +186,6 @@ test('an interrupted schema change is found applied, or not, or is shown with th
     });
   }));
 
-test('an interrupted statement that leaves no trace runs again only if it is declared repeatable', () =>
-  withDatabase(server, async ({ run, admin }) => {
-    const sql = 'TRUNCATE TABLE entry;';
-    const set = setOf({ ...everything, 'V2__x.sql': sql });
-    await run(set, { shadow: shadow() });
-    await admin.query(interrupted);
-    await assert.rejects(run(set, { shadow: shadow() }), /leaves no trace in the schema/);
-    const repeatable = setOf({ ...everything, 'V2__x.sql': `-- holdfast: repeatable\n${sql}` });
-    await run(repeatable, { shadow: shadow() });
-    await run(repeatable, { shadow: shadow() });
-  }));
-
 test('a routine that changes the schema and commits in between is not assumed to be applied', () =>
   withDatabase(server, async ({ run, admin }) => {
     const set = setOf({

@@ -2,6 +2,7 @@
 
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { after } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { requireProgram } from '../../src/base/programs.ts';
 import { programVersion } from '../../src/database/server/server-version.ts';
@@ -17,7 +18,14 @@ import {
   readObjectNames,
   writeForeignObjects,
 } from '../../src/migration/adopt/foreign-objects.ts';
-import { testAccounts, type TestServer } from '../support/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+
+/** Starts a server that all tests of the calling file share. */
+export async function sharedServer(...args: Parameters<typeof startMariadb>): Promise<TestServer> {
+  const server = await startMariadb(...args);
+  after(() => server.close());
+  return server;
+}
 
 /** A set from the content of its files. */
 export function setOf(files: Readonly<Record<string, string>>): MigrationSet {

@@ -1,7 +1,6 @@
 /** Migrations, lint and the check before a topology change find unsafe tables, however a statement makes them. */
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
 import { tablesIn, tablesQuery } from '../../src/database/tables/read-tables.ts';
 import { storedTables } from '../../src/database/tables/stored-tables.ts';
@@ -11,22 +10,13 @@ import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { describeProgress } from '../../src/migration/progress.ts';
 import { verifySchema } from '../../src/migration/verify.ts';
 import { startVerb } from '../database/command.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-let shadow: { temporary: string; searchPath: string };
+// This option makes the migrator treat the server as a replication member.
+const server = await sharedServer(undefined, ['--report-host=member']);
+const shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };
 const signal = new AbortController().signal;
-before(async () => {
-  // This option makes the migrator treat the server as a replication member.
-  server = await startMariadb(undefined, ['--report-host=member']);
-  shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };
-});
-after(async () => {
-  await server.close();
-  await rm(shadow.temporary, { recursive: true, force: true });
-});
 
 test('lint names each table that pending files leave unsafe, at the statement that made it so', async () => {
   const set = setOf({

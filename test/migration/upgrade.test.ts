@@ -1,18 +1,13 @@
 /** Tests databases with a journal from the first release: it is upgraded, and its contents stay valid. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase } from './support.ts';
 
-let server: TestServer;
-before(async () => {
-  server = await startMariadb();
-});
-after(() => server.close());
+const server = await sharedServer();
 
 /** The table as the first release created it. */
 const firstJournal = `CREATE TABLE holdfast_migration (

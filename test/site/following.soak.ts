@@ -180,6 +180,6 @@ describe('a replica site with read access only', () => {
         await start(site);
         await untilRedundant(site);
       });
-    await must(west, 'database', 'verify', '--site');
+    assert.match(await must(west, 'database', 'verify', '--site'), /same definitions/);
   });
 });

@@ -29,5 +29,4 @@ test('a planned move keeps every row, file, secret and ledger entry, and the old
     await must(east, 'metrics'),
     /^holdfast_site_rows_timestamp_seconds\S* [1-9][^]*^holdfast_site_delay_seconds/m,
   );
-  assert.match(await must(east, 'database', 'verify', '--site'), /same definitions/);
 });

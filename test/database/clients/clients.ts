@@ -52,10 +52,7 @@ export class AddressClients extends LoadLoop {
   /** Resolves when a read that began after this call has finished. */
   async lookAnew(): Promise<void> {
     const since = performance.now();
-    await until(
-      () => 'clients are served',
-      () => this.history.looks.some(({ began }) => began > since),
-    );
+    await until('clients are served', () => this.history.looks.some(({ began }) => began > since));
   }
 
   async #change(

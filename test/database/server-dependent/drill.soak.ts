@@ -11,10 +11,7 @@ const SCHEMAS = "SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_N
 async function requireAsBefore(app: AppFolder): Promise<void> {
   await untilAll(app, SCHEMAS, '0');
   await untilRedundant(app);
-  await until(
-    () => 'the status is healthy',
-    async () => (await app.run(['status'])).code === 0,
-  );
+  await until('the status is healthy', async () => (await app.run(['status'])).code === 0);
   const { differences, repaired } = (await app.status()).database.comparison ?? {};
   assert.deepEqual({ differences, repaired }, { differences: [], repaired: undefined });
   await untilAll(app, 'SELECT GROUP_CONCAT(id) FROM orders', '1');

@@ -4,14 +4,12 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
 import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
-import type { Status } from '../../src/platform/status.ts';
 import { assertOrderAndTime } from '../database/order-and-time.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
+import { isSafe, primaryOf, query, succeeds, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop
 services:
@@ -19,31 +17,11 @@ services:
 database: { ${database}, memory: 32Mi }
 `;
 
-async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<string> {
-  return (await app.must('database', 'url', '--login', 'migrator', ...options)).stdout.trim();
-}
-
-/** Uses a new connection each time, as a client would after losing one. */
-async function ask(app: AppFolder, sql: string, ...options: readonly string[]): Promise<unknown[]> {
-  const connection = await createConnection(connectionOptions(await urlOf(app, ...options)));
-  connection.on('error', () => undefined);
-  try {
-    const [rows] = await connection.query<RowDataPacket[]>(sql);
-    return Array.isArray(rows) ? rows.map((row) => ({ ...row })) : [];
-  } finally {
-    connection.destroy();
-  }
-}
-
-function primaryOf({ database }: Status): string | undefined {
-  return database.members?.find(({ role }) => role === 'primary')?.id;
-}
-
 test('one server becomes three with its data, a failover keeps every write, and the first becomes a single server again', async () => {
   await using app = await AppFolder.create(file('topology: single'));
   await app.must('up', '--detach');
-  await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY)');
-  await ask(app, 'INSERT INTO item VALUES (1)');
+  await query(await urlOf(app), 'CREATE TABLE item (id INT PRIMARY KEY)');
+  await query(await urlOf(app), 'INSERT INTO item VALUES (1)');
   assert.equal(
     (await app.run(['database', 'status'])).code,
     1,
@@ -52,11 +30,14 @@ test('one server becomes three with its data, a failover keeps every write, and 
 
   await writeFile(join(app.path, 'holdfast.yaml'), file('topology: replication'));
   await app.must('up');
-  await eventually('a standby is there', async () => (await app.run(['database', 'status'])).code === 0);
-  assert.equal(primaryOf(await app.status()), 'database');
-  await ask(app, 'CREATE TRIGGER item_added BEFORE INSERT ON item FOR EACH ROW SET NEW.id = NEW.id');
-  await ask(app, 'INSERT INTO item VALUES (2)');
-  const addresses = { writes: await urlOf(app), reads: await urlOf(app, '--read') };
+  await eventually('a standby is there', () => isSafe(app));
+  assert.equal(await primaryOf(app), 'database');
+  await query(
+    await urlOf(app),
+    'CREATE TRIGGER item_added BEFORE INSERT ON item FOR EACH ROW SET NEW.id = NEW.id',
+  );
+  await query(await urlOf(app), 'INSERT INTO item VALUES (2)');
+  const addresses = { writes: await urlOf(app), reads: await urlOf(app, 'migrator', '--read') };
   await assertOrderAndTime(addresses, 'replication');
   assert.match((await app.must('database', 'verify')).stdout, /All servers have the same/);
   // The controller polls the members once a second, so its status may predate the first write.
@@ -75,28 +56,29 @@ test('one server becomes three with its data, a failover keeps every write, and 
   const identity = identityFile(app.state, 'database');
   process.kill((JSON.parse(readFileSync(identity, 'utf8')) as { pid: number }).pid, 'SIGKILL');
   await eventually('another server is the primary', async () => {
-    const primary = primaryOf(await app.status());
+    const primary = await primaryOf(app);
     return primary !== undefined && primary !== 'database';
   });
-  await eventually('it takes writes at the same address', async () =>
-    ask(app, 'INSERT INTO item VALUES (3)').then(
-      () => true,
-      () => false,
-    ),
+  await eventually('it takes writes at the same address', () =>
+    succeeds(query(addresses.writes, 'INSERT INTO item VALUES (3)')),
   );
-  assert.deepEqual(await ask(app, 'SELECT id FROM item'), [{ id: 1 }, { id: 2 }, { id: 3 }]);
+  assert.deepEqual(await query(addresses.writes, 'SELECT id FROM item'), [{ id: 1 }, { id: 2 }, { id: 3 }]);
   await eventually(
     'a replica has it, too',
-    async () => (await ask(app, 'SELECT id FROM item', '--read')).length === 3,
+    async () => (await query(addresses.reads, 'SELECT id FROM item')).length === 3,
   );
 
-  await eventually('database is there again', async () => (await app.run(['database', 'status'])).code === 0);
-  await ask(app, 'ALTER TABLE item ADD token CHAR(36) DEFAULT UUID()');
-  const tokens = await ask(app, 'SELECT token FROM item');
-  assert.notEqual(primaryOf(await app.status()), 'database', 'it gets the writes by itself');
+  await eventually('database is there again', () => isSafe(app));
+  await query(addresses.writes, 'ALTER TABLE item ADD token CHAR(36) DEFAULT UUID()');
+  const tokens = await query(addresses.writes, 'SELECT token FROM item');
+  assert.notEqual(await primaryOf(app), 'database', 'it gets the writes by itself');
   await writeFile(join(app.path, 'holdfast.yaml'), file('topology: single'));
   await app.must('up');
-  assert.deepEqual(await ask(app, 'SELECT token FROM item'), tokens, 'each server had computed its own');
+  assert.deepEqual(
+    await query(await urlOf(app), 'SELECT token FROM item'),
+    tokens,
+    'each server had computed its own',
+  );
   assert.equal(tokens.length, 3);
   assert.equal((await app.status()).database.members?.length, 1);
 });
