@@ -52,9 +52,9 @@ async function drill(
   return entries;
 }
 
-/** Runs the drill on managed servers, where every connection leads to the primary. */
-async function drillOwn(isGalera: boolean): Promise<number> {
-  await using database = await ReplicatedDatabase.create(3, isGalera ? { isGalera } : {});
+/** Runs the drill on managed servers, where every connection leads to the primary. database/faults.soak.ts has a managed Galera cluster. */
+async function drillOwn(): Promise<number> {
+  await using database = await ReplicatedDatabase.create();
   for (const { id } of database.members) database.start(id);
   const [writePort, readPort] = [await freePort(), await freePort()];
   const end = new AbortController();
@@ -74,7 +74,6 @@ async function drillOwn(isGalera: boolean): Promise<number> {
       const { standby } = await database.healthy();
       database.killServer(standby?.id ?? '');
     };
-    // Galera rejects the drill's CREATE TABLE while the third server's clone is ending.
     await database.complete();
     await eventually('the proxy leads to it', async () => {
       const connection = await createConnection(connectionOptions(application)).catch(() => undefined);
@@ -93,11 +92,7 @@ async function drillOwn(isGalera: boolean): Promise<number> {
 }
 
 test('a ledger on replicated servers keeps every guarantee while everything is killed', async (t) => {
-  t.diagnostic(`${await drillOwn(false)} entries`);
-});
-
-test('a ledger on a Galera cluster keeps every guarantee while everything is killed', async (t) => {
-  t.diagnostic(`${await drillOwn(true)} entries`);
+  t.diagnostic(`${await drillOwn()} entries`);
 });
 
 test('it does so on an external Galera cluster, with each writer on a different server', async (t) => {
