@@ -5,10 +5,12 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import { appCustomResourceDefinition } from '../src/platform/kubernetes/crd/app-definition.ts';
-import { clusterFileSchema } from '../src/platform/kubernetes/crd/spec-schema.ts';
-import type { FileSchema } from '../src/platform/kubernetes/crd/structural-schema.ts';
 import { version } from '../src/base/own-build.ts';
+import {
+  appCustomResourceDefinition,
+  clusterFileSchema,
+} from '../src/platform/kubernetes/crd/app-definition.ts';
+import type { FileSchema } from '../src/platform/kubernetes/crd/structural-schema.ts';
 
 const BY = 'Written by scripts/charts.ts.';
 

@@ -1,17 +1,17 @@
 /** Parses `holdfast.yaml` into an `App`. Pure: it reads no files, not even those that the text names. */
-import { crossFieldFindings } from './validation/cross-field.ts';
 import { UserError } from '../base/errors.ts';
 import { formatPath } from './file-error.ts';
-import { jobFindings } from './jobs/job-rules.ts';
-import type { App } from './model.ts';
+import { unsteadyTime } from './jobs/ticks.ts';
+import type { App, ScheduledJob } from './model.ts';
 import { parseFile, parseFiles, type NamedText, type Validated } from './parse-file.ts';
-import { badReferences } from './validation/references.ts';
-import { routingFindings } from './validation/routing-rules.ts';
-import type { ValidationFinding } from './validation/finding.ts';
-import { schemaFindings } from './validation/schema-findings.ts';
-import { serviceFindings } from './validation/service-rules.ts';
 import { appFileSchema } from './schema/app-schema.ts';
 import { toApp } from './to-app.ts';
+import { crossFieldFindings, unknownService } from './validation/cross-field.ts';
+import type { ValidationFinding } from './validation/finding.ts';
+import { badReferences } from './validation/references.ts';
+import { routingFindings } from './validation/routing-rules.ts';
+import { schemaFindings } from './validation/schema-findings.ts';
+import { serviceFindings } from './validation/service-rules.ts';
 
 /**
  * `fileName` is used only in messages.
@@ -67,4 +67,24 @@ function judge(data: unknown): Validated<App> {
   const value = toApp(result.data);
   const ofModel = [...serviceFindings(value, data), ...jobFindings(value)];
   return ofModel.length === 0 ? { value, findings } : { findings: ofModel };
+}
+
+/** The rules for `jobs` that span keys. They read the model, so they run only after the schema has passed. */
+function jobFindings({ jobs = [], services }: App): ValidationFinding[] {
+  const names = services.map(({ name }) => name);
+  return jobs.flatMap((job) => [
+    ...(names.includes(job.service)
+      ? []
+      : [unknownService(['jobs', job.name, 'service'], job.service, names)]),
+    ...checkDaylightSaving(job),
+  ]);
+}
+
+/** Kubernetes would skip such a run in spring, and run it twice in autumn. */
+function checkDaylightSaving(job: ScheduledJob): ValidationFinding[] {
+  const time = unsteadyTime(job);
+  if (time === undefined) return [];
+  const expected = 'another hour, or timeZone: UTC';
+  const message = `daylight saving skips or repeats ${time} in ${job.timeZone}, so the job would not run exactly once; expected ${expected}`;
+  return [{ path: ['jobs', job.name, 'schedule'], part: 'value', message, expected }];
 }

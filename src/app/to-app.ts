@@ -1,10 +1,21 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
 import { defined } from '../base/defined.ts';
 import { toSettings } from './database-settings.ts';
-import type { App, Database, ExternalDatabase, Migrations, ScheduledJob, SmokeRequest } from './model.ts';
+import type {
+  App,
+  Database,
+  ExternalDatabase,
+  Migrations,
+  RequestMatch,
+  Route,
+  Router,
+  RouterTls,
+  ScheduledJob,
+  SmokeRequest,
+} from './model.ts';
+import { byPrecedence, hostsOf, isWildcard, parseMatch } from './request-match.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toPlacement, toResources } from './to-placement.ts';
-import { toRouter, toRoutes } from './to-router.ts';
 import { toService, toSource, toVolumes, unlessEmpty } from './to-service.ts';
 import { defaultDatabaseName } from './validation/cross-field.ts';
 
@@ -94,4 +105,56 @@ function toExternal({ url = {}, replicas }: NonNullable<AppFile['database']>): E
     url: toSource(url, 'DATABASE_URL'),
     ...(replicas === undefined ? {} : { replicas: toSource(replicas, 'REPLICA_URLS') }),
   };
+}
+
+/** Without `routes`, the only HTTP service gets every request. */
+function toRoutes(file: AppFile): Route[] {
+  const [only] = Object.entries(file.services).flatMap(([name, { port, protocol }]) =>
+    port === 'none' || protocol === 'tcp' ? [] : [name],
+  );
+  const { stripPrefix = [] } = file.router;
+  return Object.entries(file.routes ?? (only === undefined ? {} : { '/': only }))
+    .map(([key, service]): Route => {
+      return { ...parseMatch(key), service, ...(stripPrefix.includes(key) ? { stripPrefix: true } : {}) };
+    })
+    .toSorted(byPrecedence);
+}
+
+function toRouter(file: AppFile): Router {
+  const { tls, ingress, resources, redirects, rateLimits, stripPrefix: _, ...router } = file.router;
+  const { host, port, instances, service, accessLog, retryReads, ...optional } = router;
+  const hosts = hostsOf(Object.keys({ ...file.routes, ...redirects }).map(parseMatch));
+  return {
+    host,
+    port,
+    instances,
+    service,
+    ...defined({
+      ...optional,
+      accessLog: accessLog === true ? accessLog : undefined,
+      retryReads: retryReads === false ? retryReads : undefined,
+      resources: toResources(resources),
+      redirects: redirects && toMatches(redirects),
+      rateLimits: rateLimits && toMatches(rateLimits),
+      tls: tls && toTls(tls, hosts),
+      ingress: ingress && defined(ingress),
+    }),
+  };
+}
+
+function toMatches<Value extends object>(map: Readonly<Record<string, Value>>): (RequestMatch & Value)[] {
+  return Object.entries(map)
+    .map(([key, value]) => ({ ...parseMatch(key), ...value }))
+    .toSorted(byPrecedence);
+}
+
+/** The HTTP-01 challenge cannot prove a wildcard, so those need a secret. */
+function toTls(tls: NonNullable<AppFile['router']['tls']>, hosts: readonly string[]): RouterTls {
+  const { secret, port, redirect, acme, ...optional } = tls;
+  const ordered = acme && {
+    directory: acme.directory,
+    ...defined({ email: acme.email }),
+    hosts: [...new Set(acme.hosts ?? hosts.filter((host) => !isWildcard(host)))],
+  };
+  return { ...defined({ secret }), port, redirect, ...defined({ ...optional, acme: ordered }) };
 }

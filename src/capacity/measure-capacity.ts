@@ -3,15 +3,14 @@
  * file does no I/O of its own.
  */
 import { OperationError } from '../base/errors.ts';
-import { nameLimit, type StageObservation } from './limit/name-limit.ts';
-import type { Limit } from './limit/limit.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { StageResult } from '../load/load.ts';
 import type { StagePlan } from '../load/messages.ts';
 import type { Scenario, ServiceLevel } from '../load/scenario/scenario.ts';
+import type { Limit } from './limit/limit.ts';
+import { nameLimit, type StageObservation } from './limit/name-limit.ts';
 import type { Trial } from './search/likely-capacity.ts';
 import { CERTAIN, nextTrial, ZERO_CAPACITY, type Capacity } from './search/search.ts';
-import { stageTimes } from './search/stage-times.ts';
 
 export interface MeasurementSetup {
   readonly scenario: Scenario;
@@ -62,6 +61,19 @@ interface Supply {
   readonly most: number;
   readonly problem?: string;
 }
+
+/** The shares of the total duration that a stage settles for, and is measured for during the ramp-up and the search. */
+const SETTLE = 1 / 240;
+const RAISE = 3 / 240;
+const SEARCH = 5 / 240;
+/** The shortest settling and measuring times, in ms. */
+const LEAST_SETTLE = 200;
+const LEAST_MEASURE = 400;
+/**
+ * A p99 of fewer requests than this means nothing, so a stage is extended to reach it, by at most the factor `LONGER`.
+ */
+const LEAST_REQUESTS = 200;
+const LONGER = 3;
 
 export async function measureCapacity(measuring: MeasurementSetup): Promise<Measurement> {
   const { scenario, duration, now } = measuring;
@@ -147,4 +159,22 @@ function limitOf(
   const missed = tried.filter(({ isMet, stage }) => !isMet && stage.offered > 0);
   const above = missed.filter(({ stage }) => stage.users >= users);
   return nameLimit(above.length > 0 ? above : missed, scenario.target);
+}
+
+/**
+ * Computes the duration of a stage.
+ * @param duration the total duration in ms
+ * @param rate requests per second
+ */
+function stageTimes(
+  duration: number,
+  phase: 'raise' | 'search',
+  rate: number,
+): { readonly settle: number; readonly measure: number } {
+  const measure = Math.max(LEAST_MEASURE, duration * (phase === 'raise' ? RAISE : SEARCH));
+  const needed = (LEAST_REQUESTS * 1000) / rate;
+  return {
+    settle: Math.max(LEAST_SETTLE, duration * SETTLE),
+    measure: Math.min(LONGER * measure, Math.max(measure, needed)),
+  };
 }

@@ -8,18 +8,15 @@ import type { AddCommand, CommandContext, CommonOptions } from './command.ts';
 import { addBackup, addRestore, addSite } from './commands/backup.ts';
 import { addDaemons } from './commands/daemons.ts';
 import { addDatabase } from './commands/database.ts';
-import { addDeploy } from './commands/deploy.ts';
-import { addExport } from './commands/export.ts';
-import { addJob } from './commands/job.ts';
+import { addDeploy, addExport } from './commands/deploy.ts';
 import { addLedger } from './commands/ledger.ts';
 import { addLocal, addSetup } from './commands/local.ts';
 import { addMigrate } from './commands/migrate.ts';
-import { addOperate } from './commands/operate.ts';
+import { addJob, addOperate, addRollout } from './commands/operate.ts';
 import { addSecret } from './commands/secret.ts';
-import { optionsOf } from './environment-options.ts';
 import { addSession, addTests } from './commands/tests.ts';
 import { addVolume } from './commands/volume.ts';
-import { addRollout } from './commands/rollout.ts';
+import { optionsOf } from './environment-options.ts';
 
 /** @param done receives the exit code of the command that ran */
 export function commandLine(

@@ -1,23 +1,24 @@
 /** `holdfast up` starts an application on this machine, or applies the file to one that is running. */
 import { basename, join } from 'node:path';
 import { EXIT_FAILED, OperationError } from '../base/errors.ts';
-import { withSmallHeap } from '../base/small-heap.ts';
 import { shellWord } from '../base/shell-command.ts';
+import { withSmallHeap } from '../base/small-heap.ts';
 import { LocalApp } from '../client/local-app.ts';
 import { describeProblems } from '../client/problems.ts';
 import { isDecided } from '../client/readiness.ts';
 import { schemaHint } from '../client/schema-hint.ts';
+import type { NamedPhasePlan } from '../controller/plan.ts';
 import type { RunningApplication } from '../daemon/local/running-application.ts';
 import { AWAITS_RESTART } from '../database/cluster/restart-order.ts';
 import type { Status } from '../platform/status.ts';
+import { componentOfStep, describeStep } from '../platform/step.ts';
 import { settleBackup } from './backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { printBackupWarnings } from './display/backup-warnings.ts';
 import { follow } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
-import { renderPlan } from './display/render-plan.ts';
-import { printBackupWarnings } from './display/backup-warnings.ts';
-import { painter } from './display/render-status.ts';
+import { painter, type Paint } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
 
 export interface UpOptions extends CommonOptions {
@@ -169,4 +170,15 @@ async function report(found: Status | undefined, { local, options, context }: Up
   const hint = await schemaHint(status, (id, count) => local.lastLines(id, count));
   if (hint !== undefined) print(context, hint, 'stderr');
   return EXIT_FAILED;
+}
+
+/** Formats a plan. */
+function renderPlan(phases: readonly NamedPhasePlan[], paint: Paint): string {
+  const lines = phases.flatMap((phase) => [
+    paint('bold', phase.name),
+    ...phase.steps.map((step) => `  ${paint('green', '+')} ${componentOfStep(step)}: ${describeStep(step)}`),
+    ...phase.waiting.map(({ part, reason }) => `  ${paint('yellow', '…')} ${part}: ${reason}`),
+    ...(phase.steps.length + phase.waiting.length === 0 ? [paint('dim', '  nothing to do')] : []),
+  ]);
+  return lines.join('\n');
 }

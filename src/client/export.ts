@@ -1,18 +1,19 @@
 /** Exports a `holdfast.yaml` as a Helm chart that needs no further values. */
-import { join, resolve } from 'node:path';
-import { PACKAGE_FOLDER } from '../base/own-program.ts';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import { defined } from '../base/defined.ts';
-import { UserError } from '../base/errors.ts';
+import { errorCode, OperationError, UserError } from '../base/errors.ts';
+import { isMissing, readIfThere } from '../base/files.ts';
+import { PACKAGE_FOLDER } from '../base/own-program.ts';
 import type { Target } from './app-client.ts';
 import { connectCluster } from './kubernetes/connection.ts';
 import { pullSecretName, withDeployedAdditions } from './kubernetes/deploy/built-images.ts';
 import { bundleOf } from './kubernetes/deploy/bundle.ts';
 import { loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
-import { readChart, writeChart } from './kubernetes/export/chart-folder.ts';
-import { exportedChart } from './kubernetes/export/chart-text.ts';
+import { EXPORT_HEADER, exportedChart, type ChartFiles } from './kubernetes/export/chart-text.ts';
 import { readDeployed, type Deployed } from './kubernetes/export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
@@ -68,4 +69,42 @@ async function completedSpec(
   if (spec['imagePullSecrets'] !== file.spec['imagePullSecrets'])
     notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
   return (await migrationsForImage(file)) === undefined ? spec : withBuiltMigrations(spec);
+}
+
+async function readChart(folder: string): Promise<ChartFiles> {
+  const paths = (await readdir(folder, { recursive: true })).filter((path) =>
+    /^(templates\/.+|[^/]+)\.(yaml|json|tpl|txt)$/.test(path),
+  );
+  const files = paths.map(async (path) => [path, await readFile(join(folder, path), 'utf8')] as const);
+  return Object.fromEntries(await Promise.all(files));
+}
+
+/**
+ * Writes into a new or empty folder, or over an earlier export. Files that the user has added stay.
+ * @throws UserError for any other folder
+ */
+async function writeChart(folder: string, files: ChartFiles): Promise<void> {
+  await requireOwnFolder(folder);
+  // The values come first, so that an interrupted export is recognized and can be repeated.
+  for (const path of new Set(['values.yaml', ...Object.keys(files)])) {
+    const file = join(folder, path);
+    try {
+      await mkdir(dirname(file), { recursive: true });
+      await writeFile(file, files[path] ?? '');
+    } catch (cause) {
+      throw new OperationError(`${file} cannot be written, so the chart is incomplete`, { cause });
+    }
+  }
+}
+
+async function requireOwnFolder(folder: string): Promise<void> {
+  const names = await readdir(folder).catch((cause: unknown) => {
+    if (errorCode(cause) !== 'ENOTDIR' && isMissing(cause)) return [];
+    throw new UserError(`${folder} cannot be used as a folder (${errorCode(cause)}); name another`, {
+      cause,
+    });
+  });
+  if (names.every((name) => name === '.git')) return;
+  if ((await readIfThere(join(folder, 'values.yaml')))?.includes(EXPORT_HEADER) === true) return;
+  throw new UserError(`${folder} has files that are not from an earlier export; name a new or empty folder`);
 }

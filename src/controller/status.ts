@@ -1,11 +1,14 @@
 /** Computes an application's status from the desired state, an observation and the plan. Pure. */
 import type { App, Service } from '../app/model.ts';
 import { restoreAdvice } from '../backup/messages.ts';
+import { volumesWithoutBackup } from '../backup/unprotected-volumes.ts';
 import { defined } from '../base/defined.ts';
 import { hostAndPort } from '../base/host-and-port.ts';
+import { percentile, total } from '../base/latency-buckets.ts';
 import { isDataLost } from '../database/recovery/lost-data.ts';
 import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
 import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
+import type { RolloutStatus } from '../platform/rollout-status.ts';
 import {
   COMPONENT_SCHEMAS,
   type ComponentName,
@@ -16,18 +19,21 @@ import {
 } from '../platform/status.ts';
 import { isReplicated, type ReplicatedTable } from '../routing/handoff/replicated-table.ts';
 import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
+import { PREVIEW_HEADER } from '../routing/router/config/canary-lines.ts';
 import { latestLoss, type LostSessions, type TableChange } from '../routing/table-history.ts';
 import { WARM } from '../routing/warm-up.ts';
+import { hasAborted, isRolledBack, isUnderWay } from '../scaling/canary/canary.ts';
+import type { VersionTraffic } from '../scaling/canary/compare.ts';
+import { stageOf } from '../scaling/canary/verdict.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
+import { previewTokens } from './canary-watch.ts';
 import { contractStatus } from './contract.ts';
 import type { Desired } from './desired.ts';
 import { jobStatuses } from './jobs.ts';
+import type { PhaseInput } from './phase.ts';
+import { describeCanary, judgeCanaries, type JudgedCanary } from './phases/canaries.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
-import { volumesWithoutBackup } from '../backup/unprotected-volumes.ts';
-import { canaryStatus } from './canary-status.ts';
-import type { PhaseInput } from './phase.ts';
-import { hasAborted } from '../scaling/canary/canary.ts';
 import { siteRole } from './site-role.ts';
 
 export interface StatusInput extends PhaseInput {
@@ -271,4 +277,43 @@ function given<T extends object, K extends keyof T>(from: T, keys: readonly K[])
   return Object.fromEntries(
     keys.flatMap((key) => (from[key] === undefined ? [] : [[key, from[key]]])),
   ) as Pick<T, K>;
+}
+
+/** Reports a service's canary in the status. */
+function canaryStatus(name: string, input: PhaseInput): RolloutStatus | undefined {
+  const judged = judgeCanaries(input).find(({ service }) => service.name === name);
+  if (judged === undefined) return undefined;
+  const { canary, service } = judged;
+  const comparison = input.evidence?.get(name)?.comparison;
+  return {
+    state: stateOf(judged),
+    share: canary.share,
+    steps: service.rollout?.steps ?? [],
+    since: canary.since,
+    stage: stageOf(canary),
+    message: describeCanary(judged),
+    ...(isUnderWay(canary) && { preview: `${PREVIEW_HEADER}: ${previewTokens(input.desired.canaries)}` }),
+    stable: figuresOf(canary.stableIds, comparison?.stable),
+    canary: figuresOf(canary.canaryIds, comparison?.canary),
+  };
+}
+
+function stateOf({ canary, verdict }: JudgedCanary): RolloutStatus['state'] {
+  if (isRolledBack(canary)) return 'aborted';
+  if (verdict?.kind === 'pause') return 'paused';
+  return canary.phase === 'serving' || canary.phase === 'promoted' ? canary.phase : 'starting';
+}
+
+function figuresOf(
+  instances: readonly string[],
+  traffic: VersionTraffic | undefined,
+): RolloutStatus['stable'] {
+  const { requests = 0, errors = 0, latency = [] } = traffic ?? {};
+  const ms = (percent: number): number => Math.ceil(percentile(latency, percent));
+  return {
+    instances,
+    requests,
+    errors,
+    ...(total(latency) > 0 && { p50: ms(50), p95: ms(95), p99: ms(99) }),
+  };
 }

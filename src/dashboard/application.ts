@@ -9,14 +9,13 @@ import { withAlignedPositions } from '../client/database/members.ts';
 import { switchPrimary } from '../client/database/switchover.ts';
 import { targetFlags } from '../client/problems.ts';
 import { problemsOf } from '../controller/problems/find-problems.ts';
-import type { History } from '../platform/history.ts';
+import { highestPercentiles, type History, type ServiceTraffic } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation } from '../routing/explain.ts';
 import { LogFeeds } from './log-feeds.ts';
 import { previewOf } from './preview.ts';
 import { SharedPoll } from './shared-poll.ts';
-import { trafficOf } from './traffic.ts';
-import type { Action, Preview, Snapshot, Traffic } from './view.ts';
+import type { Action, Preview, Series, Snapshot, Traffic } from './view.ts';
 
 /** The least time between two reads, in ms. */
 const REST = { status: 900, history: 4_000, definition: 5_000 };
@@ -124,4 +123,33 @@ export class Application {
 
 function flagsOf(target: Target): string {
   return `${target.app === undefined ? '' : ` --app ${shellWord(target.app)}`}${targetFlags(target)}`;
+}
+
+/**
+ * Reduces a history to the lines that the page draws, whatever the number of services.
+ * @param service the default is the sum of all
+ */
+export function trafficOf({ times, traffic, events, notes }: History, service?: string): Traffic {
+  const chosen = traffic.filter((one) => service === undefined || one.service === service);
+  const sum = (value: (one: ServiceTraffic, index: number) => number | null | undefined): Series =>
+    times.map((_, index) => {
+      const known = chosen.map((one) => value(one, index)).filter((one) => typeof one === 'number');
+      return known.length === 0 ? null : known.reduce((a, b) => a + b);
+    });
+  // A service counts towards the mean response time by its number of requests.
+  const weights = sum((one, index) => (one.latency[index] === null ? null : one.requests[index]));
+  const spent = sum((one, index) => (one.latency[index] ?? 0) * (one.requests[index] ?? 0));
+  return {
+    times,
+    requests: sum((one, index) => one.requests[index]),
+    errors: sum((one, index) => one.errors[index]),
+    latency: weights.map((weight, index) => (weight ? (spent[index] ?? 0) / weight : null)),
+    sessions: sum((one, index) => one.sessions?.[index]),
+    ...highestPercentiles(
+      times.length,
+      chosen.map((own) => ({ own, offset: 0 })),
+    ),
+    events,
+    notes,
+  };
 }

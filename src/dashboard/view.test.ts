@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../app/parse.ts';
 import type { Status } from '../platform/status.ts';
+import { trafficOf } from './application.ts';
 import { previewOf } from './preview.ts';
-import { trafficOf } from './traffic.ts';
 import type { Action } from './view.ts';
 
 const instance = {

@@ -4,11 +4,13 @@
  */
 import { UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
-import { isReplicated } from './handoff/replicated-table.ts';
-import { expectedTable } from './handoff/expected-table.ts';
-import { unownedTable } from './handoff/after-handoff.ts';
-import { movedSlots, ownerOfSlot, slotCounts, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
+import { tableAfterHandoff, unownedTable } from './handoff/after-handoff.ts';
+import { BATCH_LIMITS } from './handoff/batch-size.ts';
+import type { Participant } from './handoff/handoff-state.ts';
+import { nextChange } from './handoff/next-change.ts';
+import { isReplicated, type ReplicatedTable } from './handoff/replicated-table.ts';
+import { movedSlots, ownerOfSlot, slotCounts, type OwnerTable } from './owner-table.ts';
 import { kindOf, makeTable } from './tables/make-table.ts';
 
 /** The most instances that one change may add. */
@@ -41,6 +43,9 @@ export interface WhatIfRequest {
   /** The number of users with a session on each instance, if it is known. */
   readonly users: Readonly<Record<string, number>>;
 }
+
+/** An upper bound for reaching even shares, since each change exhausts a source or fills a target. */
+const MOST_CHANGES = 5_000;
 
 /** @throws UserError for a malformed change, or one that removes an instance that is not in the table */
 export function whatIf(table: OwnerTable, question: WhatIfRequest): WhatIf {
@@ -159,4 +164,45 @@ function othersText(next: OwnerTable, moved: number, users: number | undefined):
   if (users === 0) return `${slots}; all users with a session stay`;
   const leaving = `${counted(users, 'user')} ${users === 1 ? 'has' : 'have'} a session at a removed instance`;
   return `${slots}; ${leaving}, all other users with a session stay`;
+}
+
+/**
+ * Returns the table of a service with handoff once the owners have settled. Session replicas may still move after that.
+ * @param ids the desired members; any others in the table are drained
+ */
+function expectedTable(active: ReplicatedTable, ids: readonly string[]): ReplicatedTable {
+  const included = new Set(ids);
+  const named = new Set(active.owners);
+  const unknown = ids.filter((id) => !named.has(id));
+  const members = [
+    ...active.members,
+    ...unknown.map((id) => ({ id, incarnation: id, url: 'http://none', http: 'http://none' })),
+  ];
+  const participants = new Map(
+    members.map((member): [string, Participant] => [
+      member.incarnation,
+      {
+        member,
+        state: included.has(member.id) ? 'member' : 'leaving',
+        epoch: active.epoch,
+        lacking: new Set(),
+      },
+    ]),
+  );
+  let table = active;
+  for (let changes = 0; changes < MOST_CHANGES; changes += 1) {
+    const change = nextChange({
+      service: table.service,
+      active: table,
+      participants,
+      isBusy: false,
+      isFrozen: false,
+      postponed: new Set(),
+      stepSizes: BATCH_LIMITS.cluster,
+      after: table.epoch,
+    });
+    if (change?.kind !== 'hand-over' || change.as === 'second') return table;
+    table = tableAfterHandoff(table, change, change.slots);
+  }
+  return table;
 }

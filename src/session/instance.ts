@@ -5,20 +5,19 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { NOBODY, type HandoffTable, type Member } from '../protocol/handoff-table.ts';
+import { SLOTS } from '../protocol/slot.ts';
+import { applyChanges, isChanges } from '../protocol/table-changes.ts';
+import { TableEncodings } from '../protocol/table-encodings.ts';
+import { decodeHandoffTable } from '../protocol/table-form.ts';
 import { AwakeTime } from './awake-time.ts';
 import { parse } from './http/body.ts';
+import type { PeerAddress, PeerClient } from './http/peer-client.ts';
 import { BACKGROUND_CHARACTERS, type SessionImport } from './messages.ts';
 import type { Recipient } from './state/handoffs.ts';
 import { SessionKeeper } from './state/keeper.ts';
-import { OpenStreams } from './http/open-streams.ts';
-import type { PeerAddress, PeerClient } from './http/peer-client.ts';
-import { SLOTS } from '../protocol/slot.ts';
 import { Tickets } from './tickets.ts';
 import { RETRY_MS } from './timing.ts';
-import { applyChanges, isChanges } from '../protocol/table-changes.ts';
-import { decodeHandoffTable } from '../protocol/table-form.ts';
-import { NOBODY, type Member, type HandoffTable } from '../protocol/handoff-table.ts';
-import { TableEncodings } from '../protocol/table-encodings.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 const TICK_MS = 50;
@@ -50,6 +49,34 @@ export interface HandoffResult {
   /** The slots that the target has imported. */
   readonly slots: readonly number[];
   readonly sessions: number;
+}
+
+/** Tracks WebSockets and event streams. A handoff closes them instead of waiting, and their clients reconnect. */
+class OpenStreams {
+  readonly #bySlot = new Map<number, Set<() => void>>();
+
+  /** Registers a stream, whose `close` is called at most once. Call the returned function if it ends by itself. */
+  add(slot: number, close: () => void): () => void {
+    const streams = this.#bySlot.get(slot) ?? new Set();
+    streams.add(close);
+    this.#bySlot.set(slot, streams);
+    return () => {
+      streams.delete(close);
+      if (streams.size === 0 && this.#bySlot.get(slot) === streams) this.#bySlot.delete(slot);
+    };
+  }
+
+  close(slots: readonly number[]): void {
+    for (const slot of slots) {
+      const streams = this.#bySlot.get(slot);
+      this.#bySlot.delete(slot);
+      for (const close of streams ?? []) close();
+    }
+  }
+
+  closeWhere(isAway: (slot: number) => boolean): void {
+    this.close([...this.#bySlot.keys()].filter(isAway));
+  }
 }
 
 export class SessionInstance {

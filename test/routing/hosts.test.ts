@@ -1,23 +1,23 @@
 /** Routes by host, prefix stripping, redirects, rate limits and SNI, from `holdfast.yaml` to a real HAProxy. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
-import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../../src/app/parse.ts';
 import { matches } from '../../src/app/request-match.ts';
-import { sendSmokeRequest } from '../../src/platform/smoke-request.ts';
 import { defaultScenario } from '../../src/load/scenario/default-scenario.ts';
 import { answeredScenario } from '../../src/load/working-steps.ts';
 import { routerSpec } from '../../src/platform/machine/routing/router-spec.ts';
-import { renewCertificate } from '../../src/routing/router/renew-certificate.ts';
+import { sendSmokeRequest } from '../../src/platform/smoke-request.ts';
+import { slotOf } from '../../src/protocol/slot.ts';
+import { ownerOfSlot } from '../../src/routing/owner-table.ts';
+import { renewCertificate } from '../../src/routing/router/router-changes.ts';
 import { RouterFiles } from '../../src/routing/router/router-files.ts';
 import { SharedStickTables } from '../../src/routing/router/runtime/shared-stick-tables.ts';
 import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { ownerOfSlot } from '../../src/routing/owner-table.ts';
-import { slotOf } from '../../src/protocol/slot.ts';
 import { makeCertificate, shownCertificate } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
 import {

@@ -10,7 +10,7 @@ import {
   pathLines,
   SLASHES,
 } from '../../src/routing/router/config/request-conditions.ts';
-import { routeRules, type RouteRule } from '../../src/routing/router/config/route-rules.ts';
+import { routeRules, type RouteRule } from '../../src/routing/router/config/route-map.ts';
 import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
 
 const NOT_FOUND = 'http-request return status 404 content-type text/plain string';

@@ -9,13 +9,14 @@ import type {
   FollowRequest,
   FollowResult,
 } from '../../database/backup/backup-server.ts';
+import { transactionsIn } from '../../database/backup/binlog-events.ts';
 import type { LogBatch, LogPosition, LogRead } from '../../database/backup/binlog-scan.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
+import { dependentStatement, maySessionShape } from '../archive/dependent-statements.ts';
 import type { Base, Point } from '../archive/format.ts';
 import { CommitTimes, type CommitTime } from './commit-times.ts';
-import { schemaChangesIn, type SchemaChanges } from './schema-changes.ts';
 
 export interface FollowedBatch extends LogBatch, CommitTime, SchemaChanges {
   readonly kind: 'batch';
@@ -42,6 +43,14 @@ export interface FollowerDependencies {
   readonly gap?: string | undefined;
   /** The user has asked to follow this database whatever its history is, or an earlier process has seen that it has another. */
   readonly verdict?: 'forced' | 'diverged' | undefined;
+}
+
+interface SchemaChanges {
+  readonly changesSchema?: boolean;
+  /** A replay may give another result. */
+  readonly isSuspect?: boolean;
+  /** The last table that got values which depend on the server. */
+  readonly dependent?: string | undefined;
 }
 
 /** The database is older than the archive's end, or has other transactions. */
@@ -225,4 +234,27 @@ export class LogFollower {
     [this.position, this.#brokenSince, this.#verdict] = [segment.position, undefined, undefined];
     return { found: [{ kind: 'segment', time: this.#times.next(), ...segment }], isAtEnd: false };
   }
+}
+
+/**
+ * Looks at the schema changes in what is being archived.
+ * @param omitted the tables that the last base backup lacks
+ */
+export function schemaChangesIn(
+  { isIdle, queries, content }: LogBatch,
+  omitted: Base['omitted'],
+): SchemaChanges {
+  if (isIdle || queries === 0) return {};
+  // A statement in a transaction that is too large for its batch is a savepoint, or creates a table from logged rows.
+  if (typeof content !== 'string') return {};
+  const changes = transactionsIn(Buffer.from(content, 'base64')).filter(
+    ({ schemaChange }) => !/^XA |^$/.test(schemaChange ?? ''),
+  );
+  const dependent = changes.flatMap((change) => dependentStatement(change, omitted) ?? []).at(-1)?.table;
+  return {
+    changesSchema: changes.length > 0,
+    isSuspect:
+      dependent !== undefined || changes.some(({ schemaChange = '' }) => maySessionShape(schemaChange)),
+    dependent,
+  };
 }

@@ -2,35 +2,34 @@
  * The work of the backup process with `backup.site`. The archive's last entry decides the role: its writer is the primary site, and
  * every other site is a replica. So nothing local has to be right after a crash.
  */
-import { UserError, messageOf, OperationError } from '../../base/errors.ts';
-import { readClaim, authorOf } from '../archive/writer-claim.ts';
-import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
-import type { Work } from '../restore/work.ts';
-import { PrimarySite, type SiteDependencies } from './primary-site.ts';
-import { NOT_RESTORED_YET, describeOmitted } from '../messages.ts';
-import type { SiteRequest, SiteResult } from './requests.ts';
-import { Promotion } from './promotion.ts';
-import { ReplicaSite } from './replica-site.ts';
-import { replicaStatus, isCatchingUp } from './replica-status.ts';
-import { sleep } from '../../base/sleep.ts';
-import { ArchiveClock } from '../archive/archive-clock.ts';
+import { defined } from '../../base/defined.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
-import type { BackupStatus } from '../report.ts';
+import { pollUntil } from '../../base/poll.ts';
+import { sleep } from '../../base/sleep.ts';
+import type { StoredPosition } from '../../database/backup/backup-server.ts';
+import { ArchiveClock } from '../archive/archive-clock.ts';
+import type { Archive, Entry } from '../archive/archive.ts';
+import type { Base } from '../archive/format.ts';
 import { WrongKey } from '../archive/sealing.ts';
+import { authorOf, readClaim } from '../archive/writer-claim.ts';
+import type { BackupService } from '../archiver/backup-service.ts';
 import type { Controlled } from '../archiver/control.ts';
 import { openArchive, type Installation } from '../installation.ts';
+import { describeOmitted, NOT_RESTORED_YET } from '../messages.ts';
+import type { BackupStatus } from '../report.ts';
+import type { Work } from '../restore/work.ts';
+import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import { ArchiveTail } from './archive-tail.ts';
-import type { Archive, Entry } from '../archive/archive.ts';
-import type { seed } from './seed.ts';
-import { secretsAt } from './site-secrets.ts';
-import { probeWrites } from './handover.ts';
-import type { Base } from '../archive/format.ts';
-import { defined } from '../../base/defined.ts';
 import { FenceKeeper } from './fence-keeper.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { BackupService } from '../archiver/backup-service.ts';
+import { probeWrites } from './handover.ts';
+import { PrimarySite, type SiteDependencies } from './primary-site.ts';
+import { Promotion } from './promotion.ts';
+import { ReplicaSite } from './replica-site.ts';
+import { isCatchingUp, replicaStatus } from './replica-status.ts';
+import type { SiteRequest, SiteResult } from './requests.ts';
+import type { seed } from './seed.ts';
 import { positionOn, siteServer } from './site-database.ts';
-import type { StoredPosition } from '../../database/backup/backup-server.ts';
 
 /** All values are in ms. */
 const TIMING = { retry: 2_000, poll: 50, role: 60_000 } as const;
@@ -303,4 +302,31 @@ async function storedPosition(work: Work): Promise<StoredPosition> {
 
 async function omittedIn(archive: Archive): Promise<string[]> {
   return describeOmitted((await archive.bases()).at(-1)?.omitted ?? [], false);
+}
+
+/** Reads the primary site's secrets for the command that promotes a replica. Only that command may set them. */
+async function secretsAt(
+  archive: Archive,
+  head: Entry,
+  { installation }: Work,
+): Promise<Pick<SiteResult, 'state' | 'outdated' | 'writer'>> {
+  if (head.state === undefined) throw new OperationError('the archive has no secrets yet');
+  const state = await archive.readState(head.state).catch((error: unknown) => {
+    throw error instanceof WrongKey
+      ? new UserError(
+          "no key of this site opens the primary site's secrets. Run: holdfast site follow --key FILE",
+        )
+      : error;
+  });
+  const { secrets: own = {} } = await installation.readState();
+  const outdated = Object.entries(state.secrets ?? {}).map(
+    ([name, values]) =>
+      [
+        name,
+        Object.fromEntries(
+          Object.entries(values).filter(([key, value]) => (own[name]?.[key] ?? value) !== value),
+        ),
+      ] as const,
+  );
+  return { state, writer: head.writer, outdated: Object.fromEntries(outdated) };
 }

@@ -1,7 +1,7 @@
 /** Proves that the archive restores to what the live database and volumes have. */
 import { join } from 'node:path';
 import { messageOf, OperationError } from '../../base/errors.ts';
-import { listed, printable } from '../../base/format.ts';
+import { counted, listed, printable } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
@@ -16,7 +16,12 @@ import { withProgress } from '../archiver/show-progress.ts';
 import { describeOmitted } from '../messages.ts';
 import { openScratch, ReplayError, restoreAside, type RestoredServer } from '../restore/restore-aside.ts';
 import type { Work } from '../restore/work.ts';
-import { verifySnapshots } from '../volumes/snapshots/verify-snapshots.ts';
+import { pathText, type FileEntry } from '../volumes/files/file-entry.ts';
+import { mapAhead } from '../volumes/files/listings.ts';
+import { findVolume } from '../volumes/files/volume-files.ts';
+import { storedContent } from '../volumes/snapshots/chunks.ts';
+import { listingOf, listSnapshots, readSnapshot } from '../volumes/snapshots/snapshots.ts';
+import { FILES_AT_ONCE } from '../volumes/snapshots/store-file.ts';
 import { compareRestore } from './compare-restore.ts';
 import { compareVolumes } from './compare-volumes.ts';
 import type { VerifyResult } from './describe-verification.ts';
@@ -176,4 +181,35 @@ async function checkTables(session: ServerSession, { installation, progress }: W
       throw new OperationError(`the restored table ${name} is corrupt: ${failure['Msg_text']}`);
   }
   return tables.length;
+}
+
+/**
+ * Proves that the latest snapshot of each volume can be restored, by reading all of it.
+ * @returns the number of files, or undefined if no volume is backed up
+ * @throws DamagedArchive
+ */
+export async function verifySnapshots(archive: Archive, work: Work): Promise<number | undefined> {
+  const { installation, progress, warn, signal } = work;
+  const { volumes } = installation.settings;
+  if (volumes === undefined) return undefined;
+  const check = async (entry: FileEntry): Promise<number> => {
+    if (entry.kind !== 'file') return 0;
+    try {
+      for await (const _ of storedContent(archive, entry)) signal.throwIfAborted();
+    } catch (error) {
+      // The error ends up in a note that is not encrypted, so only the warning names the file.
+      if (error instanceof DamagedArchive) warn(`the file ${pathText(entry.path)} cannot be restored`);
+      throw error;
+    }
+    return 1;
+  };
+  let files = 0;
+  for (const [id, snapshots] of await listSnapshots(archive)) {
+    const last = snapshots.at(-1);
+    if (last === undefined || findVolume(volumes, id) === undefined) continue;
+    const listing = listingOf(archive, await readSnapshot(archive, last));
+    for await (const found of mapAhead(listing, FILES_AT_ONCE, check))
+      progress(`checking the volume ${id}: ${counted((files += found), 'file')} so far`);
+  }
+  return files;
 }

@@ -5,16 +5,28 @@ import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { Target } from '../../client/app-client.ts';
-import { withClusterLoad } from '../../load/kubernetes/cluster-load.ts';
+import { readApp } from '../../client/kubernetes/app-access.ts';
+import { statusOfApp } from '../../client/kubernetes/app-status.ts';
+import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import { LONGEST_WATCH, PROOF_HEADER } from '../../database/activity/watch-request.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
+import { withClusterLoad, type ClusterLoad, type ClusterUsers } from '../../load/kubernetes/cluster-load.ts';
 import { prepareClusterTest } from '../../load/kubernetes/tested-application.ts';
 import type { LoadTestOptions } from '../../load/preconditions.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import type { MachineUse } from '../limit/machine-use.ts';
 import { CAPACITY_WARNING, type LoadControl, type Measure } from '../measure.ts';
-import { clusterDatabaseUse } from './database-use.ts';
 import { fullestNode, type NodeUsage } from './pod-usage.ts';
 
 /** A pod that uses more CPUs than this certainly has several busy threads. */
 const ONE_THREAD = 1.2;
+
+/** How long the response may take after the sampling period, in ms. */
+const ANSWER_TIMEOUT = 15_000;
+
+interface Watching extends Pick<ClusterUsers, 'client' | 'object' | 'app'>, Pick<ClusterLoad, 'calls'> {
+  readonly signal: AbortSignal;
+}
 
 export async function withMeasurement(
   target: Target,
@@ -71,4 +83,36 @@ function machineOf(usage: NodeUsage | undefined): MachineUse | undefined {
 /** An application on a cluster has no state folder, so the report goes to a temporary one. */
 export function reportFolder(): Promise<string> {
   return mkdtemp(join(tmpdir(), 'holdfast-capacity-'));
+}
+
+/**
+ * Samples database activity for `time` ms from now. Only the agent's account can see other connections, so the agent
+ * does the sampling. Returns undefined when the database cannot be observed.
+ */
+async function clusterDatabaseUse(watching: Watching, time: number): Promise<DatabaseUse | undefined> {
+  const { app, calls } = watching;
+  if (app.database === undefined) return undefined;
+  const ms = Math.min(LONGEST_WATCH, Math.round(time));
+  const use = app.database.topology === 'external' ? calls.watchDatabase(ms) : askAgent(watching, ms);
+  // The report then says that the database was not observed.
+  return (await use.catch(() => undefined)) ?? undefined;
+}
+
+async function askAgent(
+  { client, object, app, calls, signal }: Watching,
+  ms: number,
+): Promise<DatabaseUse | undefined> {
+  const { namespace = client.namespace, name } = object.metadata;
+  const { members = [] } = statusOfApp(await readApp(client, { namespace, name })).database;
+  const server = members.find(({ role }) => role === 'primary')?.id ?? `${namesOf(app.name).database}-0`;
+  const agent = { pod: { namespace, name: server }, port: PORTS.state };
+  const headers = { [PROOF_HEADER]: await calls.watchProof() };
+  const options = { headers, signal, timeoutMs: ms + ANSWER_TIMEOUT };
+  const response = await fetchFromPod(client, agent, {
+    ...options,
+    method: 'POST',
+    path: `/watch?for=${ms}`,
+  });
+  const text = await response.text();
+  return response.ok ? (JSON.parse(text) as DatabaseUse) : undefined;
 }

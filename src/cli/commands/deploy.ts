@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { AddCommand } from '../command.ts';
 import type { DeployOptions } from '../deploy.ts';
 import type { FollowOptions } from '../display/follow-rollout.ts';
+import type { ExportOptions } from '../export.ts';
 import type { RenderOptions } from '../render.ts';
 import type { WaitOptions } from '../wait.ts';
 import { ENVIRONMENT_ARGUMENT, NO_WAIT, onCluster, withEnvironment } from './define.ts';
@@ -74,4 +75,18 @@ function following(command: Command): Command {
   return onCluster(command)
     .option('--timeout <time>', 'how long to follow the rollout', '1h')
     .option('--no-wait', NO_WAIT);
+}
+
+export function addExport(add: AddCommand): void {
+  onCluster(
+    add<ExportOptions>(
+      'export <folder>',
+      'write a chart for Helm, Argo CD or Flux, with every image pinned by digest',
+      async (c, o, [folder = '']) => (await import('../export.ts')).exportTo(folder, o, c),
+      { examples: ['export deploy/shop --context production'] },
+    ),
+  ).option(
+    '--holdfast-image <image>',
+    "Holdfast's image for the chart's hooks (default: that of the deployed routers)",
+  );
 }

@@ -7,6 +7,7 @@ import type { ExplainOptions } from '../explain.ts';
 import type { LogsOptions } from '../logs.ts';
 import type { MetricsOptions } from '../metrics.ts';
 import type { OpenOptions } from '../open.ts';
+import type { PromoteOptions } from '../rollout.ts';
 import type { RunCommandOptions } from '../run.ts';
 import type { StatusOptions } from '../status.ts';
 import { NO_WAIT, onCluster } from './define.ts';
@@ -101,4 +102,39 @@ function port(text: string): number {
 function count(text: string): number {
   if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('a whole number is expected');
   return Number(text);
+}
+
+export function addJob(add: AddCommand): void {
+  onCluster(
+    add(
+      'run <name>',
+      'run a job now, show its output, and exit with 0 if it succeeds',
+      async (c, o, [name = '']) => (await import('../job.ts')).runJob(name, o, c),
+      { examples: ['job run report', 'job run report --context production'] },
+    ),
+  );
+}
+
+export function addRollout(addCommand: AddCommand): void {
+  const add: AddCommand = (...definition) =>
+    onCluster(addCommand(...definition)).argument('[service]', 'by default every service with a canary');
+  add(
+    'status',
+    'show the step of each canary, and the figures of both versions',
+    async (c, o, [service]) => (await import('../rollout.ts')).rolloutStatus(service, o, c),
+    { examples: ['rollout status --context production'] },
+  );
+  add<PromoteOptions>(
+    'promote',
+    'end the current step of a canary now',
+    async (c, o, [service]) =>
+      (await import('../rollout.ts')).steer(o.all === true ? 'promote-all' : 'promote', service, o, c),
+    { examples: ['rollout promote web', 'rollout promote --all'] },
+  ).option('--all', 'skip the remaining steps too');
+  add(
+    'abort',
+    'send all users back to the old version',
+    async (c, o, [service]) => (await import('../rollout.ts')).steer('abort', service, o, c),
+    { examples: ['rollout abort --context production'] },
+  );
 }

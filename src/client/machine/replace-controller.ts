@@ -6,13 +6,13 @@
 import { OperationError, UserError } from '../../base/errors.ts';
 import { lockFile } from '../../base/file-lock.ts';
 import { pollUntil } from '../../base/poll.ts';
-import { isAlive } from '../../base/process-identity.ts';
+import { isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
 import { sleep } from '../../base/sleep.ts';
-import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
 import { MIGRATIONS } from '../../platform/machine/database/migration-command.ts';
-import { controlSocket } from '../../platform/machine/state/state-folder.ts';
-import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
+import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
+import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
 import { updateSavedShell } from '../../platform/machine/systemd/saved-shell.ts';
 import { UNIT_VARIABLE } from '../../platform/machine/systemd/unit-file.ts';
 import type { ControllerMismatch } from '../../platform/version-mismatch.ts';
@@ -21,7 +21,10 @@ import { controlClient, unlessGone } from './control-client.ts';
 import type { LocalVersion } from './local-setup.ts';
 import { runningMismatch } from './running-version.ts';
 import { shellValues } from './shell-values.ts';
-import { untilUnitRestarted } from './unit-successor.ts';
+
+/** How long the new controller may take to report a status, and how often to ask, in ms. */
+const TIMEOUT = 60_000;
+const SUCCESSOR_POLL = 100;
 
 /** How long to wait for migrations in progress, and how often to poll them, in ms. */
 const MIGRATIONS_TIMEOUT = 60_000;
@@ -123,4 +126,27 @@ async function untilNoMigration(
   throw new OperationError(
     `${found}. It was not replaced; run holdfast up again when its migrations have finished.`,
   );
+}
+
+/**
+ * Waits for systemd to replace a controller that `up` has killed.
+ * @throws OperationError if no controller with this CLI's code appears
+ */
+async function untilUnitRestarted(
+  unit: string,
+  old: ProcessIdentity,
+  state: StateFolder,
+  signal: AbortSignal,
+): Promise<void> {
+  const client = controlClient(controlSocket(state));
+  const attempt = async (): Promise<unknown> => !isAlive(old) && client.status().catch(unlessGone);
+  const remedy =
+    'If Node or Holdfast has moved, run holdfast install-service, reload systemd, and run holdfast up again.';
+  if ((await pollUntil(attempt, { interval: SUCCESSOR_POLL, timeout: TIMEOUT, signal })) === undefined)
+    throw new OperationError(
+      `the services keep running, but systemd has not started a new controller; see: journalctl -u ${unit}. ${remedy}`,
+    );
+  const mismatch = await runningMismatch(state);
+  if (mismatch !== undefined)
+    throw new OperationError(`${unit} starts another installation: ${mismatch.found}. ${remedy}`);
 }

@@ -7,40 +7,38 @@ import { isJobId } from '../../app/jobs/job-id.ts';
 import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { untilTick } from '../../base/sleep.ts';
+import { asRouted } from '../../platform/canary-routing.ts';
 import type { Observation } from '../../platform/observation.ts';
 import {
   ResolvedAppOutdated,
+  type ControllerStateStore,
   type Platform,
   type ResolvedApp,
-  type ControllerStateStore,
 } from '../../platform/platform.ts';
 import type { Status } from '../../platform/status.ts';
 import {
-  describeStep,
   componentOfStep,
+  describeStep,
   type AdmitStep,
+  type CanaryStep,
   type MachineStep,
   type ScaleStep,
-  type CanaryStep,
 } from '../../platform/step.ts';
-import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
+import type { ExplainRequest, Explanation } from '../../routing/explain.ts';
 import type { TableChange } from '../../routing/table-history.ts';
-import { downgradeBlocker } from '../contract.ts';
+import { CanaryWatch } from '../canary-watch.ts';
+import { announcedContract, downgradeBlocker } from '../contract.ts';
 import { LoadScaling } from '../load-scaling.ts';
 import { observeAndPlan } from '../observe-and-plan.ts';
-import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../plan.ts';
+import type { PhaseInput } from '../phase.ts';
+import { isSettled, MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
 import { ReconcileCounts } from '../reconcile-counts.ts';
 import { statusOf, withStickySessions } from '../status.ts';
 import { DesiredStore, type MachineDesired } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
 import { explainOnMachine } from './explain.ts';
-import { firstSteps } from './first-steps.ts';
-import { Pause } from './pause.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
-import { CanaryWatch } from '../canary-watch.ts';
-import { asRouted } from '../../platform/canary-routing.ts';
-import type { PhaseInput } from '../phase.ts';
 
 /** The longest pause between two reconciliations, during a change and at rest, in ms. */
 const BUSY_INTERVAL = 100;
@@ -49,6 +47,34 @@ const IDLE_INTERVAL = 2_000;
 const BUSY_FOR = 5_000;
 
 type PlannedStep = AdmitStep | CanaryStep | MachineStep;
+
+/**
+ * The interruptible pause between two reconciliations. Calling `end` before `take` skips the next pause, so no wake-up
+ * is lost.
+ */
+class Pause {
+  #end: (() => void) | undefined;
+  #isOver = false;
+
+  end(): void {
+    this.#isOver = true;
+    this.#end?.();
+  }
+
+  /** Resolves after `ms`, or when `end` is called. */
+  async take(ms: number): Promise<void> {
+    await new Promise<void>((resolve) => {
+      if (this.#isOver) return resolve();
+      const timer = setTimeout(resolve, ms);
+      this.#end = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    this.#end = undefined;
+    this.#isOver = false;
+  }
+}
 
 export class Controller<P extends ResolvedApp> {
   readonly store: DesiredStore<P>;
@@ -262,4 +288,23 @@ export class Controller<P extends ResolvedApp> {
   #isBusy(): boolean {
     return !isSettled(this.#phases) && Date.now() - this.#lastChange < BUSY_FOR;
   }
+}
+
+/**
+ * Plans the first steps for a version without applying them, for `up --dry-run`.
+ * @param begun the canaries that the version would have once it is active
+ */
+function firstSteps(
+  input: PhaseInput,
+  begun: Pick<PhaseInput['desired'], 'canaries'> = {},
+): readonly NamedPhasePlan[] {
+  const { latest, scale, active } = input.desired;
+  const now = plan(MACHINE_PHASES, input);
+  // If the desired version could be activated at once, the plan shows what would follow from that.
+  const isAdmitted = now.some((phase) => phase.steps.some((step) => step.kind === 'admit'));
+  const phases = isAdmitted
+    ? plan(MACHINE_PHASES, { ...input, desired: { latest, scale, active: latest, ...begun } })
+    : now;
+  const announced = announcedContract(latest, active);
+  return phases.map((phase) => (phase.name === 'contract' ? { ...phase, waiting: announced } : phase));
 }

@@ -1,34 +1,36 @@
 /** Reconciles one App, reports its status and Events, and decides when to requeue it. */
+import { unknownContextFlags, withTargetFlags } from '../../base/advice.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { LogLevel } from '../../base/log.ts';
-import { unknownContextFlags, withTargetFlags } from '../../base/advice.ts';
+import type { CanaryWatch } from '../../controller/canary-watch.ts';
 import { conditionsOf } from '../../controller/conditions.ts';
 import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { keyOf } from '../../kube/kube-object.ts';
-import type { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
-import type { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
-import { roleEvents } from '../../platform/kubernetes/database/role-events.ts';
 import type { SingleAgents } from '../../platform/kubernetes/database/single-agents.ts';
-import { jobEvents } from '../../platform/kubernetes/jobs/job-events.ts';
-import { backupEvents } from '../../platform/kubernetes/status/backup-events.ts';
-import { eventOf } from '../../platform/kubernetes/status/event-of-step.ts';
-import { writeEvent, type AppEvent } from '../../platform/kubernetes/status/events.ts';
-import { adoptRelease } from '../../platform/kubernetes/state/helm-release.ts';
-import { lossEvents } from '../../platform/kubernetes/status/loss-events.ts';
-import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
+import type { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
 import type { ClusterResolvedApp } from '../../platform/kubernetes/objects/resolved-app.ts';
 import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
-import type { PerApp } from '../../platform/kubernetes/per-app.ts';
-import { reportStatus } from '../../platform/kubernetes/status/report-status.ts';
-import type { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
 import type { UnreadyProbes } from '../../platform/kubernetes/observe/unready-probes.ts';
+import type { PerApp } from '../../platform/kubernetes/per-app.ts';
+import type { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
+import type { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
+import { adoptRelease } from '../../platform/kubernetes/state/helm-release.ts';
+import { eventOf } from '../../platform/kubernetes/status/event-of-step.ts';
+import { writeEvent, type AppEvent } from '../../platform/kubernetes/status/events.ts';
+import {
+  backupEvents,
+  jobEvents,
+  lossEvents,
+  roleEvents,
+} from '../../platform/kubernetes/status/status-events.ts';
+import { reportStatus } from '../../platform/kubernetes/status/report-status.ts';
+import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
 import type { ServiceStatus, Status } from '../../platform/status.ts';
-import { describeStep, componentOfStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
-import type { LoadSampler } from '../../scaling/load-sampler.ts';
-import type { CanaryWatch } from '../../controller/canary-watch.ts';
+import { componentOfStep, describeStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
 import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
+import type { LoadSampler } from '../../scaling/load-sampler.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;

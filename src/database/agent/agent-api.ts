@@ -7,11 +7,14 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { Hono } from 'hono';
 import { stream } from 'hono/streaming';
+import { httpListener } from '../../base/calls/http.ts';
+import { only, serve } from '../../base/calls/serve.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
-import { backupApi } from '../backup/backup-api.ts';
 import type { BackupServer } from '../backup/backup-server.ts';
+import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
 import type { AgentState } from './agent-state.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import { EXIT_PATH } from './exit-watch.ts';
@@ -27,11 +30,27 @@ import {
   type CheckResult,
   type ProxyCheck,
 } from './proxy-checks.ts';
-import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
 
 const ONLY_MEMBERS = 'only for members of this database';
 
 export type AgentApi = Hono<{ Bindings: HttpBindings }>;
+
+const METHODS = [
+  'follow',
+  'bridge',
+  'readEvents',
+  'base',
+  'baseResult',
+  'omitted',
+  'isMigrating',
+  'digest',
+  'stage',
+  'commit',
+  'discard',
+  'describe',
+] as const;
+
+const MAX_CALL_BYTES = 16 * 1024;
 
 /**
  * Builds the API:
@@ -187,4 +206,17 @@ export async function serveAgentApi(
     return secure;
   };
   return listenHttpAndHttps({ plain, shortcut, secure: renewed }, port, host);
+}
+
+/**
+ * Serves a `BackupServer` within its agent's API.
+ * The caller must have authenticated the client, whose requests are then trusted.
+ */
+function backupApi(server: BackupServer): Hono<{ Bindings: HttpBindings }> {
+  const calls = { ...only(server, METHODS), ...only(server.site, ['fence', 'position', 'apply']) };
+  const listener = httpListener(serve(calls, MAX_CALL_BYTES));
+  return new Hono<{ Bindings: HttpBindings }>().post('/call', ({ env: { incoming, outgoing } }) => {
+    listener(incoming, outgoing.setHeader(MEMBER_HEADER, server.id));
+    return RESPONSE_ALREADY_SENT;
+  });
 }

@@ -7,7 +7,7 @@ import { nameOf, type Term } from './terms.ts';
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));
 
-/** The time at which a statement started is sent with it. unsent-context.ts has the exceptions. */
+/** The time at which a statement started is sent with it. `unsentSetting` has the exceptions. */
 const statementTime = `NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP CURDATE CURRENT_DATE CURTIME CURRENT_TIME
   UTC_DATE UTC_TIME UTC_TIMESTAMP`;
 

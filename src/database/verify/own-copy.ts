@@ -1,13 +1,13 @@
 /** Answers the primary's questions about this member's copy of the data. */
 import { join } from 'node:path';
-import * as z from 'zod';
 import pLimit from 'p-limit';
+import * as z from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { OperationError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { DRILL_SCHEMA, hexText } from '../accounts.ts';
 import { checksumOf, type Checksum } from '../compare/checksums.ts';
-import type { ComparedTable } from '../compare/compared-table.ts';
+import { qualifiedName, type ComparedTable, type TableName } from '../compare/compared-table.ts';
 import {
   describeTable,
   listTables,
@@ -15,12 +15,12 @@ import {
   tableDefinition,
   type Queryable,
 } from '../compare/read-objects.ts';
+import { whyServerDependent, type Circumstances } from '../compare/server-dependent.ts';
 import { errorNumber } from '../server-error.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { ComparingSession } from './comparing-session.ts';
 import { inherited, type Lineage } from './lineage.ts';
-import { isApplyingDependentChange, mayHaveOwnValues } from './own-values.ts';
 import { nameOf, type Ask, type FiledTable, type Question, type RepairOutcome } from './questions.ts';
 import { isBroken, NO_SUCH_TABLE } from './table-errors.ts';
 import { TableMarks } from './table-marks.ts';
@@ -42,6 +42,9 @@ export interface OwnCopyDependencies {
 }
 
 type Asking<Kind> = Extract<Question, { ask: Kind }>;
+
+/** Galera applies a schema change on all servers at once, so it may not have finished here. */
+const APPLYING = `SELECT INFO AS statement FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND INFO LIKE '%ALTER%'`;
 
 export class OwnCopy {
   readonly session: ComparingSession;
@@ -223,4 +226,33 @@ async function fileName(session: Queryable, name: string): Promise<string> {
 function objectName(schema: string, object: string): string {
   if (object === 'database') return `database ${schema}`;
   return object.replace(/^(?:parameter \d+ of )?(?:package body|\w+) /, (kind) => `${kind}${schema}.`);
+}
+
+async function isApplyingDependentChange(session: Queryable): Promise<boolean> {
+  const running = await session.rows(APPLYING);
+  return running.some(
+    ({ statement }) => whyServerDependent(String(statement), { isGalera: true }) !== undefined,
+  );
+}
+
+/**
+ * Returns whether the table has rows, and a column whose default each server would compute differently.
+ * This lets a replica tell by itself whether a schema change may have given it values of its own. The primary finds that out only by
+ * comparing, and may fail before it has. The statement is not known here, so the evidence is what it has left in the table's definition.
+ */
+async function mayHaveOwnValues(
+  session: Queryable,
+  table: TableName,
+  circumstances: Circumstances,
+): Promise<boolean> {
+  const columns = await session.rows(
+    `SELECT COLUMN_TYPE AS type, COLUMN_DEFAULT AS value FROM information_schema.COLUMNS
+     WHERE TABLE_SCHEMA = ${hexText(table.schema)} AND TABLE_NAME = ${hexText(table.name)} AND COLUMN_DEFAULT IS NOT NULL`,
+  );
+  const isDependent = columns.some(
+    ({ type, value }) =>
+      whyServerDependent(`ALTER TABLE t ADD c ${String(type)} DEFAULT ${String(value)}`, circumstances) !==
+      undefined,
+  );
+  return isDependent && (await session.rows(`SELECT 1 FROM ${qualifiedName(table)} LIMIT 1`)).length > 0;
 }

@@ -1,13 +1,17 @@
 /** The fault that each drill injects on a cluster. */
 import { PassThrough } from 'node:stream';
 import type { App } from '../../app/model.ts';
+import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
+import { databaseServers } from '../../platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { InstanceStatus } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
+import { badCanary } from '../faults/bad-canary.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
 import {
   DrillNotApplicable,
@@ -18,14 +22,12 @@ import {
   type ActiveDrill,
   type Fault,
 } from '../faults/fault.ts';
-import { loseDisk } from '../faults/lose-disk.ts';
+import { loseDisk, type MemberDisk } from '../faults/lose-disk.ts';
 import { scale } from '../faults/scale.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import { badRelease } from './bad-release.ts';
-import { clusterDisk } from './disk.ts';
 import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
 import { killContainer, killLeader, type KilledContainer } from './kill-container.ts';
-import { badCanary } from '../faults/bad-canary.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -41,6 +43,12 @@ const PAUSE = 100;
 const ENDED_WITH_CONTAINER = 137;
 /** A temporary fault ends within this many ms. The longest is a freeze that outlasts a failover timeout of 60 s. */
 const FAULT_TIMEOUT = 120_000;
+
+interface DiskTarget {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+}
 
 /** @throws DrillNotApplicable */
 export async function clusterFault(
@@ -146,5 +154,35 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
         drained,
         `${node} is still cordoned: kubectl uncordon ${node}`,
       ),
+  };
+}
+
+/** Destroys a database member's disk on a cluster. The StatefulSet replaces the deleted claim and pod. */
+function clusterDisk({ client, app, namespace }: DiskTarget, id: string, signal: AbortSignal): MemberDisk {
+  const server = databaseServers(app).find(({ pod }) => pod === id);
+  if (server === undefined) throw new OperationError(`${id} is not a member of the database of ${app.name}`);
+  const pod = { namespace, name: id };
+  const claim = { namespace, name: server.claim };
+  const claimUid = async (): Promise<string | undefined> =>
+    (await client.get(RESOURCE_TYPES.PersistentVolumeClaim, claim))?.metadata.uid;
+  let lostUid: string | undefined;
+  return {
+    lose: async () => {
+      lostUid = await claimUid();
+      if (lostUid === undefined) return `${id} has no claim ${claim.name}`;
+      // Kubernetes keeps the claim until the pod is gone.
+      await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, claim, { uid: lostUid });
+      try {
+        // The container is killed first, because deleting the pod alone would give the primary time for a switchover.
+        return await killContainer(client, { pod, container: 'database' }, signal);
+      } finally {
+        await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+      }
+    },
+    isReplaced: async () => {
+      if ([undefined, lostUid].includes(await claimUid())) return false;
+      const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
+      return found !== undefined && isConditionTrue(found, 'Ready');
+    },
   };
 }

@@ -3,19 +3,22 @@
  * environment. That start is an `up`, and it must change nothing. Values that later `up` commands took from their
  * shells are known only to the running controller, so the drill checks this first.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { loadApp } from '../../app/load.ts';
+import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { shellValues } from '../../client/machine/shell-values.ts';
+import { connect } from '../../client/connect.ts';
+import { shellValues, shellVariables } from '../../client/machine/shell-values.ts';
 import type { MachineControl } from '../../controller/control.ts';
-import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
+import type { PhasePlan } from '../../controller/phase.ts';
 import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
+import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
 import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { componentOfStep, describeStep } from '../../platform/step.ts';
 import { DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo } from '../faults/undo.ts';
-import { changeByPlan, changeByStart } from './restart-change.ts';
 import { judgeWithoutController, type FirstProblem } from '../first-problem.ts';
-import { connect } from '../../client/connect.ts';
 
 /** How long the application runs without a controller, in ms. */
 const WITHOUT_CONTROLLER = 3_000;
@@ -25,6 +28,17 @@ export interface ControlledApp {
   readonly folder: string;
   readonly state: StateFolder;
   readonly control: MachineControl;
+}
+
+const RESTART_COMMANDS = 'holdfast down, then holdfast up --detach';
+
+interface ControllerStart {
+  /** The application as the file defines it now. */
+  readonly app: App;
+  /** The active version, as it is stored. */
+  readonly active: App | undefined;
+  /** The environment that the running controller was started with. */
+  readonly shell: Readonly<Record<string, string>>;
 }
 
 /** @throws DrillNotApplicable */
@@ -73,5 +87,27 @@ async function changeBy(
   const { active } = await fileStateStore(state).load();
   return (
     changeByStart({ app, active, shell }) ?? changeByPlan(await control.preview(shellValues({ app, shell })))
+  );
+}
+
+/** Explains why a new controller would change the application, and what to do about it. */
+function changeByStart({ app, active, shell }: ControllerStart): string | undefined {
+  if (!isDeepStrictEqual(JSON.parse(JSON.stringify(app)), active))
+    return 'the file has changes that another controller would apply; do that first: holdfast up';
+  const missing = shellVariables(app).filter((name) => shell[name] === undefined);
+  if (missing.length === 0) return undefined;
+  return `another controller would lack ${missing.join(', ')}, which this one got after its start; restart the application: ${RESTART_COMMANDS}`;
+}
+
+/** @param phases what `up` would do with the running controller's original environment */
+function changeByPlan(phases: readonly PhasePlan[]): string | undefined {
+  // Every `up` admits the file, even the active one, and any controller would apply a pending contract.
+  const step = phases
+    .flatMap(({ steps }) => steps)
+    .find(({ kind }) => kind !== 'admit' && kind !== 'contract');
+  if (step === undefined) return undefined;
+  return (
+    `another controller would change the application (${componentOfStep(step)}: ${describeStep(step)}). ` +
+    `If a migration or a secret has changed: holdfast up. If a value of \`from\` has, since this one was started: ${RESTART_COMMANDS}`
   );
 }

@@ -3,11 +3,11 @@
  * partition or a pause never leaves two processes that both believe they lead. This is not fencing: a request in flight
  * can still arrive late, so every write keeps its precondition.
  */
-import { LeaderCandidate } from './candidate.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { KubeClient } from '../kube-client.ts';
-import { LEASE_TIMES, type LeaseTimes } from './lease.ts';
 import { pause } from '../pause.ts';
-import { LeaderTerm } from './term.ts';
+import { LeaderCandidate } from './candidate.ts';
+import { LEASE_TIMES, type LeaseTimes } from './lease.ts';
 
 export interface LeaderOptions {
   readonly namespace: string;
@@ -27,6 +27,71 @@ export interface LeaderOptions {
  * process was paused, so check it before each action.
  */
 export type WhileLeading = (signal: AbortSignal, stillLeading: () => boolean) => Promise<void>;
+
+/**
+ * The period in which a process is the leader, by its own monotonic clock. Each renewal extends it, and a lost term
+ * stays lost. All times are in ms of `performance.now()`.
+ */
+export class LeaderTerm {
+  readonly #stop = new AbortController();
+  readonly #length: number;
+  #timer: NodeJS.Timeout | undefined;
+  #until = 0;
+  #lost = false;
+
+  /** @param since when the request that acquired the Lease was started */
+  constructor(since: number, length: number) {
+    this.#length = length;
+    this.#lastUntil(since + length);
+  }
+
+  /** Aborted when the work of this term must stop. */
+  get signal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  /** When the term ends unless it is renewed. */
+  get until(): number {
+    return this.#until;
+  }
+
+  /** This is accurate even in a process that was paused and whose timers have not fired yet. */
+  isLost(): boolean {
+    if (!this.#lost && performance.now() >= this.#until) this.lose();
+    return this.#lost;
+  }
+
+  isGoingOn(): boolean {
+    return !this.isLost() && !this.signal.aborted;
+  }
+
+  /** @param since when the successful renewal was started */
+  renew(since: number): void {
+    if (!this.isLost()) this.#lastUntil(since + this.#length);
+  }
+
+  lose(): void {
+    this.#lost = true;
+    this.close();
+    this.stop(new OperationError('The lease is lost: another process is or will soon be the leader'));
+  }
+
+  /** Tells the work to stop, although the Lease may still be held. */
+  stop(reason: unknown): void {
+    this.#stop.abort(reason);
+  }
+
+  /** Cancels the timer. */
+  close(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #lastUntil(until: number): void {
+    this.#until = until;
+    this.close();
+    this.#timer = setTimeout(() => this.lose(), until - performance.now());
+  }
+}
 
 /**
  * Waits to become the leader and then runs `whileLeading`. After losing a term it campaigns again. When `whileLeading`

@@ -1,14 +1,13 @@
 /** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/guides/ledger.md. */
 import { sleep } from '../../base/sleep.ts';
-import type { Entry, Receipt } from '../entry.ts';
 import type { Divergence } from '../divergence.ts';
+import type { Entry, Receipt } from '../entry.ts';
 import type { NewEntry } from '../new-entry.ts';
 import { Appender } from './appender.ts';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import { LedgerRequests } from './ledger-requests.ts';
 import type { ConsistencyProof, InclusionProof } from './proofs.ts';
-import { readEvents } from './read-events.ts';
-import { sendByHttp, type Send } from './send.ts';
+import { sendByHttp, type Reply, type Send } from './send.ts';
 
 export interface LedgerOptions {
   /** The default is the environment variable LEDGER_URL. */
@@ -142,4 +141,19 @@ export class Ledger {
 
 function pathOf(log: string, rest = ''): string {
   return `/logs/${encodeURIComponent(log)}${rest}`;
+}
+
+/** Yields the data of each server-sent event in a response. */
+async function* readEvents({ body }: Reply): AsyncGenerator<string> {
+  if (body === null) return;
+  const decoder = new TextDecoder();
+  let rest = '';
+  for await (const chunk of body) {
+    const blocks = (rest + decoder.decode(chunk, { stream: true })).split('\n\n');
+    rest = blocks.pop() ?? '';
+    for (const block of blocks) {
+      const data = block.split('\n').filter((line) => line.startsWith('data: '));
+      if (data.length > 0) yield data.map((line) => line.slice('data: '.length)).join('\n');
+    }
+  }
 }

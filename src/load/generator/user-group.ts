@@ -1,14 +1,12 @@
 /** The virtual users of one load generator process: logs them in and out, and sends their requests. */
 import { defined } from '../../base/defined.ts';
+import { seededRandom } from '../../base/seeded-random.ts';
+import type { LoadPart } from '../messages.ts';
+import { machineTime, type RequestRecord } from '../request-record.ts';
 import { placeholderName, requestName } from '../scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from '../scenario/scenario.ts';
-import { machineTime, type RequestRecord } from '../request-record.ts';
-import { ResponseTimeout, Connections, type RequestOutcome } from './connections.ts';
-import { drawStep } from './draw-step.ts';
-import { forEachUser, type UserResult } from './for-each-user.ts';
+import { Connections, ResponseTimeout, type RequestOutcome } from './connections.ts';
 import { VirtualUser, type Chance } from './virtual-user.ts';
-import type { LoadPart } from '../messages.ts';
-import { seededRandom } from '../../base/seeded-random.ts';
 
 /** Login and logout requests are retried on this status, this often and with this growing pause in ms. */
 const UNAVAILABLE = 503;
@@ -30,6 +28,20 @@ interface SeenResponse {
   /** The response's Retry-After, in seconds. */
   readonly retryAfter?: number;
   readonly losesCookie: boolean;
+}
+
+/** How many users one process handles at once. */
+const AT_ONCE = 16;
+/** After this many failures the remaining users are skipped, because each might wait for a timeout. */
+const MOST_FAILURES = 5;
+/** This many distinct problems are reported. */
+const MOST_PROBLEMS = 5;
+
+/** The result for one user. */
+interface UserResult {
+  readonly problems: readonly string[];
+  /** The failure is likely to affect the other users too. */
+  readonly hasFailed: boolean;
 }
 
 export class UserGroup {
@@ -224,4 +236,46 @@ export class UserGroup {
 
 function nameOf(request: UserRequest | Step): string {
   return 'name' in request ? request.name : requestName(request);
+}
+
+/**
+ * Draws a user's next step by weight among the steps that the user can take. If there is none, it draws among all, so that the failure is
+ * reported.
+ */
+function drawStep(steps: readonly Step[], canTake: (step: Step) => boolean, random: () => number): Step {
+  // The first draw usually works, which saves checking every step. The odds are the same as with a single filtered
+  // draw.
+  const first = byWeight(steps, random());
+  if (canTake(first)) return first;
+  const possible = steps.filter(canTake);
+  return possible.length === 0 ? first : byWeight(possible, random());
+}
+
+function byWeight(steps: readonly Step[], chance: number): Step {
+  let left = chance * steps.reduce((sum, { weight }) => sum + weight, 0);
+  return (steps.find(({ weight }) => (left -= weight) < 0) ?? steps.at(-1)) as Step;
+}
+
+/**
+ * Logs many users in or out with bounded concurrency, and gives up when the application keeps failing.
+ * @returns the distinct problems
+ */
+async function forEachUser<User>(
+  users: readonly User[],
+  turnOf: (user: User) => Promise<UserResult>,
+  isOver: () => boolean = () => false,
+): Promise<string[]> {
+  const distinct = new Set<string>();
+  const waiting = users.toReversed();
+  let failures = 0;
+  const next = (): User | undefined => (failures < MOST_FAILURES && !isOver() ? waiting.pop() : undefined);
+  const worker = async (): Promise<void> => {
+    for (let user = next(); user !== undefined; user = next()) {
+      const { problems, hasFailed } = await turnOf(user);
+      for (const problem of problems) distinct.add(problem);
+      if (hasFailed) failures += 1;
+    }
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+  return [...distinct].slice(0, MOST_PROBLEMS);
 }

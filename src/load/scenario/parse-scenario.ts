@@ -1,27 +1,36 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import * as z from 'zod';
-import { keysIn } from '../../app/schema/json-schema.ts';
 import { parseFile, type Validated } from '../../app/parse-file.ts';
-import { valueAt } from '../../base/raw-value.ts';
+import { keysIn } from '../../app/schema/json-schema.ts';
+import type { ValidationFinding } from '../../app/validation/finding.ts';
 import { schemaFindings, type FileKind } from '../../app/validation/schema-findings.ts';
-import { unknownPlaceholders } from './known-placeholders.ts';
+import { nearestName } from '../../base/nearest-name.ts';
+import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import {
+  placeholdersOf,
   type Headers,
   type KeepSource,
   type Scenario,
   type Step,
   type UserRequest,
-  placeholdersOf,
 } from './scenario.ts';
-import { parseTemplate, type Template, GIVEN_NAMES, type Placeholder } from './template.ts';
-import type { ValidationFinding } from '../../app/validation/finding.ts';
+import { GIVEN_NAMES, parseTemplate, placeholdersIn, type Placeholder, type Template } from './template.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
 
 /** Values below these keys may be passwords or tokens. They are usually made up, but not always. */
 const SECRET_KEYS = new Set(['headers', 'body', 'form', 'data', 'choices', 'add', 'remove']);
+
+/** Matches a `${` that does not begin a valid placeholder. */
+const BAD_PLACEHOLDER = /\$\{(?!(other\.)?[A-Za-z_][A-Za-z0-9_]*\})/;
+
+interface Names {
+  readonly own: readonly string[];
+  /** The names available after `other.`, which exclude values kept from responses. */
+  readonly ofOthers: readonly string[];
+}
 
 /**
  * @param file the file's name for messages and reports
@@ -134,4 +143,48 @@ function stuckSteps({ users, start, steps }: Scenario): ValidationFinding[] {
     const message = `no user can ever take this step; expected ${expected}`;
     return [{ path: ['steps', String(at)], part: 'value', message, expected }];
   });
+}
+
+/** Returns a finding for each `${name}` placeholder in the unvalidated data that is not defined. */
+function unknownPlaceholders(data: unknown): ValidationFinding[] {
+  const about = keysOf(valueAt(data, 'users', 'data'));
+  const choices = keysOf(valueAt(data, 'users', 'choices'));
+  const ofOthers = ['user', ...about];
+  const own = [...GIVEN_NAMES, ...about, ...choices, ...kept(data, 'start'), ...kept(data, 'steps')];
+  return [
+    ...check(valueAt(data, 'users', 'data'), ['users', 'data'], { own: ['user'], ofOthers: [] }),
+    ...['headers', 'start', 'steps', 'end'].flatMap((key) =>
+      check(valueAt(data, key), [key], { own, ofOthers }),
+    ),
+  ];
+}
+
+function kept(data: unknown, list: string): string[] {
+  const requests = valueAt(data, list);
+  return Array.isArray(requests) ? requests.flatMap((request) => keysOf(valueAt(request, 'keep'))) : [];
+}
+
+function check(value: unknown, path: readonly string[], names: Names): ValidationFinding[] {
+  if (typeof value === 'string') return checkText(value, path, names);
+  const children = Array.isArray(value)
+    ? value.map((child: unknown, at) => [String(at), child] as const)
+    : entriesOf(value);
+  return children.flatMap(([key, child]) => check(child, [...path, key], names));
+}
+
+function checkText(text: string, path: readonly string[], { own, ofOthers }: Names): ValidationFinding[] {
+  const expected = `\${NAME} with one of ${own.join(', ')}`;
+  const finding = (message: string): ValidationFinding => ({ path, part: 'value', message, expected });
+  const wrong = placeholdersIn(parseTemplate(text)).flatMap(({ name, ofOther }) => {
+    const known = ofOther ? ofOthers : own;
+    if (known.includes(name)) return [];
+    const nearest = nearestName(name, known);
+    const prefix = ofOther ? 'other.' : '';
+    const hint =
+      nearest === undefined ? `there is ${known.join(', ')}` : `did you mean "${prefix}${nearest}"?`;
+    return [finding(`nothing is called "${prefix}${name}" here; ${hint}`)];
+  });
+  return BAD_PLACEHOLDER.test(text)
+    ? [...wrong, finding(`after \${ comes a name and }; expected ${expected}`)]
+    : wrong;
 }

@@ -1,8 +1,8 @@
 /** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
-import { quotedName } from '../../database/accounts.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { listed, printable } from '../../base/format.ts';
 import { pollUntil } from '../../base/poll.ts';
+import { quotedName } from '../../database/accounts.ts';
 import { itemTable, ledgerTables } from '../../database/ledger-tables.ts';
 import { refusalNumber } from '../../database/server-error.ts';
 import { findForeignTables } from '../adopt/read-foreign-history.ts';
@@ -19,7 +19,6 @@ import { DumpProblem } from './dump-problem.ts';
 import { contentOf, requireWholeDump, tableWarnings } from './import-checks.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';
 import { loadDump } from './load-dump.ts';
-import { adoptTableCollation } from './routine-collation.ts';
 import { stagingAdvice } from './staging-advice.ts';
 import {
   defaultCollation,
@@ -27,6 +26,7 @@ import {
   installObjects,
   objectNames,
   readObjects,
+  setting,
   tableNames,
   type StoredObject,
 } from './stored-objects.ts';
@@ -320,4 +320,30 @@ async function undoInPlace(session: ByteSession, database: string): Promise<void
   const kept = [PLAN_TABLE, ...LEASE_TABLES, ...ledgerTables];
   const tables = (await tableNames(session, database)).filter((name) => !kept.includes(name));
   for (const name of [...tables, PLAN_TABLE]) await session.run(`DROP TABLE ${quotedName(name)}`);
+}
+
+/**
+ * The parameters and variables of a routine take the database's default collation, and cannot be compared with a column that has
+ * another one of the same character set. Most dumps do not name that default, so it is inferred from their tables.
+ * Changes only a schema that has routines, triggers or events.
+ */
+async function adoptTableCollation(
+  session: ByteSession,
+  schema: string,
+  { hasEvents, note }: { readonly hasEvents: boolean; readonly note: (text: string) => void },
+): Promise<void> {
+  const [, ...objects] = await readObjects(session, schema);
+  if (!hasEvents && objects.every(({ type }) => type === 'VIEW')) return;
+  // A binary collation can be compared with any other.
+  const [{ name, current } = {}] = await session.rows(
+    `SELECT TABLE_COLLATION AS name, @@collation_database AS current FROM information_schema.TABLES
+     WHERE TABLE_SCHEMA = ${literal(schema)} AND SUBSTRING_INDEX(TABLE_COLLATION, '_', 1) = @@character_set_database
+     AND TABLE_COLLATION NOT LIKE '%bin' AND TABLE_NAME NOT LIKE 'holdfast%'
+     GROUP BY 1 ORDER BY COUNT(*) DESC, TABLE_COLLATION <> @@collation_database, 1 LIMIT 1`,
+  );
+  if (typeof name !== 'string' || name === current) return;
+  await installObjects(session, schema, [setting(`ALTER DATABASE COLLATE ${name}`), ...objects]);
+  note(
+    `The dump names no default collation, so the database and its routines took that of its tables, ${name}.`,
+  );
 }

@@ -2,15 +2,14 @@
 import { printable } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
 import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
+import { tokenAt, type Escapes } from '../../database/sql/lexer.ts';
 import { leaseTable } from '../own-tables.ts';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
-import { DumpProblem } from './dump-problem.ts';
 import { DumpEnding } from './dump-ending.ts';
+import { DumpProblem } from './dump-problem.ts';
 import { nearestCollation } from './mysql/collations.ts';
 import { tableClauseEdits } from './mysql/table-clauses.ts';
-import { withoutMysqlVersions } from './mysql/version-comments.ts';
-import { stagingAdvice } from './staging-advice.ts';
 import {
   collationEdits,
   definerWords,
@@ -20,6 +19,7 @@ import {
 } from './rewrites.ts';
 import type { DumpStatement } from './split-dump.ts';
 import { edited, listItems, replacing, shapeOf, wordsOf, type Edit, type Word } from './sql-words.ts';
+import { stagingAdvice } from './staging-advice.ts';
 
 /**
  * Global settings and GTID positions belong to the old server. Without the binary log the replicas would miss the import,
@@ -78,6 +78,10 @@ const SKIPPED: readonly (readonly [RegExp, string?])[] = [
 /** Other statements that only MySQL would run concern its server, such as its settings and statistics. */
 const CHANGES_CONTENT = /^(?:CREATE|ALTER|DROP|RENAME|TRUNCATE|INSERT|REPLACE|UPDATE|DELETE)$/;
 const QUOTED_CHARACTERS = 80;
+
+/** No MySQL has the version 99999, which is used to turn code off. */
+const MYSQL_VERSION = /^(?!99999)(?:50[7-9]|[89]\d\d)\d\d(?!\d)/;
+const DIGITS = 5;
 
 /** The header of a dump from MySQL 8 or 9, and the default collation there. */
 const FROM_MYSQL_8 = /(?:Server version\s*:?|^-- Adminer \S+ MySQL)\s+[89][.\d]/i;
@@ -306,4 +310,19 @@ function fullUtf8Edits(assignment: readonly Word[]): Edit[] {
   return assignment
     .filter(({ value }) => partial.test(value))
     .map((word) => replacing(word, word.value.replace(partial, 'utf8mb4')));
+}
+
+/**
+ * MariaDB skips a comment that names a version of MySQL from 5.7 on, while MySQL runs its content.
+ * Returns the statement without those versions, so that MariaDB runs what MySQL would.
+ */
+function withoutMysqlVersions(sql: string, escapes: Escapes): string {
+  if (!sql.includes('/*!')) return sql;
+  const edits: Edit[] = [];
+  for (let at = 0; at < sql.length; at = tokenAt(sql, at, escapes).end) {
+    const start = at + '/*!'.length;
+    if (sql.startsWith('/*!', at) && MYSQL_VERSION.test(sql.slice(start, start + DIGITS + 1)))
+      edits.push({ start, end: start + DIGITS, text: '' });
+  }
+  return edited(sql, edits);
 }

@@ -10,18 +10,42 @@
  * - `beats` has not changed for the lease's lifetime on the waiter's own clock (no two clocks are ever compared), and
  *   the server's process list shows no migration statement.
  */
-
 import { hostname } from 'node:os';
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
 import { OperationError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
+import { quotedName } from '../../database/accounts.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 import { writeAtOnce, type JournalWrite } from '../journal/combined-writes.ts';
 import { leaseTable } from '../own-tables.ts';
-import { ServerClock } from '../journal/server-clock.ts';
 import { statementTag } from '../run/statement-tag.ts';
+
+/**
+ * Tracks the server's time with this process's clock. The journal is written in the same session as the migration, and
+ * a file may change that session's time with `SET timestamp`.
+ */
+class ServerClock {
+  /** The server's time at `performance.now()` zero, in ms since 1970. */
+  readonly #origin: number;
+
+  private constructor(origin: number) {
+    this.#origin = origin;
+  }
+
+  /** Call it in a session whose time has not been changed. */
+  static async read(connection: Connection): Promise<ServerClock> {
+    const [[found]] = await connection.query<RowDataPacket[]>(
+      "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000 AS ms",
+    );
+    return new ServerClock(Number(found?.['ms']) - performance.now());
+  }
+
+  /** Returns the UTC time in the format of DATETIME(3). */
+  now(): string {
+    return new Date(this.#origin + performance.now()).toISOString().slice(0, -1).replace('T', ' ');
+  }
+}
 
 /** Another migrator has taken the lease, so this one must not write anything more. */
 export class MigrationLeaseLost extends OperationError {

@@ -2,25 +2,23 @@
  * Gathers the inputs of a run: the journal, the live schema, and the predicted effect of the pending statements. It
  * only reads.
  */
-
-import type { Connection } from 'mysql2/promise';
-import { clockTimes } from '../shadow/clock-times.ts';
-import type { SqlSessionSettings } from '../connection/connect.ts';
-import { changesElsewhere, definesElsewhere } from '../sql/changes-elsewhere.ts';
-import { fingerprintOf, readSchema, type Schema } from '../schema/fingerprint.ts';
-import type { Journal } from '../journal/journal.ts';
-import type { JournalRow } from '../journal/journal-row.ts';
-import { readExpectedDrift, unexpectedDrift } from '../schema/expected-drift.ts';
-import { lineDifference } from '../schema/line-difference.ts';
-import { MigrationRefused } from '../migration-failure.ts';
-import type { MigrationSet } from '../files/migration-set.ts';
-import { notTransactionalElsewhere, notTransactionalTables } from '../schema/not-transactional.ts';
-import { fileStatuses, planMigrations, runningRow, type MigrationPlan, type PlannedFile } from '../plan.ts';
-import type { LiveSchema } from './recovery.ts';
-import type { MigrationStep } from '../shadow/dry-run.ts';
-import { predict, type Prediction } from '../shadow/prediction.ts';
-import type { ShadowSettings } from '../shadow/perform-dry-run.ts';
+import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { changesToForeignObjects } from '../adopt/foreign-object-changes.ts';
+import type { SqlSessionSettings } from '../connection/connect.ts';
+import type { MigrationSet } from '../files/migration-set.ts';
+import type { JournalRow } from '../journal/journal-row.ts';
+import type { Journal } from '../journal/journal.ts';
+import { MigrationRefused } from '../migration-failure.ts';
+import { fileStatuses, planMigrations, runningRow, type MigrationPlan, type PlannedFile } from '../plan.ts';
+import { readExpectedDrift, unexpectedDrift } from '../schema/expected-drift.ts';
+import { fingerprintOf, readSchema, type Schema } from '../schema/fingerprint.ts';
+import { lineDifference } from '../schema/line-difference.ts';
+import { clockTimes } from '../shadow/clock-times.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
+import type { ShadowSettings } from '../shadow/perform-dry-run.ts';
+import { predict, type Prediction } from '../shadow/prediction.ts';
+import { changesElsewhere, definesElsewhere, type TableElsewhere } from '../sql/changes-elsewhere.ts';
+import type { LiveSchema } from './recovery.ts';
 
 /** A database with its journal. */
 export interface JournaledDatabase {
@@ -180,4 +178,37 @@ export async function predictPlan(request: PlanPredictionRequest): Promise<Predi
     throw new MigrationRefused(problems);
   }
   return { ...prediction, drift: unexpectedDrift(drift, known) };
+}
+
+/** Returns the tables of `database` whose changes survive a rollback or a crash in the middle of a statement. */
+async function notTransactionalTables(connection: Connection, database: string): Promise<string[]> {
+  const [rows] = await connection.query<RowDataPacket[]>(
+    `SELECT t.TABLE_NAME AS name FROM information_schema.TABLES t
+       LEFT JOIN information_schema.ENGINES e ON e.ENGINE = t.ENGINE
+     WHERE t.TABLE_SCHEMA = ? AND t.TABLE_TYPE NOT LIKE '%VIEW' AND t.TABLE_TYPE <> 'SEQUENCE'
+       AND IFNULL(e.TRANSACTIONS, 'NO') <> 'YES' ORDER BY t.TABLE_NAME`,
+    [database],
+  );
+  return rows.map((row) => String(row['name']));
+}
+
+/**
+ * Returns the qualified names of those `tables` that are not known to be transactional. That includes routines, views,
+ * tables with triggers, and tables that the account may not see.
+ */
+async function notTransactionalElsewhere(
+  connection: Connection,
+  tables: readonly TableElsewhere[],
+): Promise<string[]> {
+  const kept = new Set<string>();
+  for (const { database, table } of tables) {
+    const [known] = await connection.query<RowDataPacket[]>(
+      `SELECT 1 FROM information_schema.TABLES t JOIN information_schema.ENGINES e ON e.ENGINE = t.ENGINE
+       WHERE t.TABLE_SCHEMA = ? AND t.TABLE_NAME = ? AND e.TRANSACTIONS = 'YES' AND NOT EXISTS (
+         SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ? AND EVENT_OBJECT_TABLE = ?)`,
+      [database, table, database, table],
+    );
+    if (known.length === 0) kept.add(`${database}.${table}`);
+  }
+  return [...kept];
 }

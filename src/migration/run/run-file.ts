@@ -1,20 +1,21 @@
 /** Applies the pending statements of one file. */
-
 import type { Connection } from 'mysql2/promise';
 import { isFatal } from '../../database/server-error.ts';
+import { hasLocalRows } from '../../database/tables/table-safety.ts';
 import { runBackfill } from '../backfill/run-backfill.ts';
 import { reasonOf } from '../connection/connect.ts';
-import type { Predictions } from './predictions.ts';
-import { MigrationFailure } from '../migration-failure.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
+import { MigrationFailure } from '../migration-failure.ts';
 import type { PlannedFile } from '../plan.ts';
-import { runStatement, type MigrationContext, type StatementTask } from './run-statement.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import { mayLeaveTraces } from '../session-state/session-traces.ts';
 import type { DryRunStep } from '../shadow/dry-run.ts';
-import { connectionLost } from './statement-error.ts';
-import { keepingRows } from '../tables/converted-rows.ts';
+import { tableChanges } from '../tables/new-problems.ts';
+import { rewriteRows, wouldFireTriggers } from '../tables/rewrite-rows.ts';
 import { finishServerDependent, guardServerDependence } from '../tables/server-dependent-guard.ts';
+import type { Predictions } from './predictions.ts';
+import { runStatement, type MigrationContext, type StatementTask } from './run-statement.ts';
+import { connectionLost } from './statement-error.ts';
 
 /** A file whose last statement was applied. */
 export interface AppliedFile {
@@ -110,4 +111,33 @@ type Outcome =
 function report(work: MigrationContext, file: MigrationFile, index: number, outcome: Outcome): void {
   const line = file.statements[index - 1]?.line ?? 1;
   work.progress({ version: file.version, file: file.file, statement: index, line, ...outcome });
+}
+
+/**
+ * ALTER TABLE … ENGINE=InnoDB converts the rows that each server has. Where those differ, the servers would be left with
+ * InnoDB tables that differ, and nothing would warn of it any more. So the primary writes its rows again afterwards.
+ * Calls `run` for a statement with these changes, and then rewrites the rows of any converted table.
+ * @throws MigrationFailure
+ */
+async function keepingRows(
+  { topology, beside }: MigrationContext,
+  { file, statement, changes }: StatementTask & { readonly changes: SchemaChange },
+  run: () => Promise<void>,
+): Promise<void> {
+  const converted = topology
+    ? tableChanges(changes).flatMap(({ before, after }) =>
+        before && hasLocalRows(before.engine, topology) && after?.engine === 'InnoDB' ? [after.name] : [],
+      )
+    : [];
+  for (const table of converted) {
+    if (!(await wouldFireTriggers(await beside.connection(), table))) continue;
+    const reason = `the rows of ${table} have to be written again after it, which would fire its triggers: drop them before this statement, and create them again after it`;
+    throw new MigrationFailure(file, statement, reason);
+  }
+  await run();
+  for (const table of converted)
+    await rewriteRows(await beside.connection(), table).catch((cause: unknown) => {
+      const reason = `${table} is converted, but its rows were not copied to the other servers (${reasonOf(cause)}): delete and insert them again in one transaction`;
+      throw new MigrationFailure(file, statement, reason);
+    });
 }

@@ -1,14 +1,19 @@
-/** Performs each dry run on its own shadow, and caches the result. */
+/**
+ * Performs each dry run on its own shadow, and caches the result on disk under a hash of all its inputs. Files have mode 0600
+ * in a folder with mode 0700. An unreadable entry is recomputed, and the oldest are evicted when there are too many.
+ */
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
+import { sha256 } from '../../base/digest.ts';
 import { findProgram } from '../../base/programs.ts';
-import type { ClockTimes } from './clock-times.ts';
 import type { SqlSessionSettings } from '../connection/connect.ts';
 import type { Statement } from '../files/migration-set.ts';
+import type { ClockTimes } from './clock-times.ts';
+import { dryRun, type DryRun, type DryRunStep, type MigrationStep } from './dry-run.ts';
 import { installedVersion } from './installed-version.ts';
 import { seriesOf, type LiveSettings } from './live-settings.ts';
 import { timeZonesIn } from './named-time-zones.ts';
-import { dryRun, type DryRun, type DryRunStep, type MigrationStep } from './dry-run.ts';
-import { cacheKey, writeDryRun, readDryRun } from './dry-run-cache.ts';
 import { dumpSchema, loadSchema } from './schema-dump.ts';
 import { withShadow } from './with-shadow.ts';
 
@@ -34,6 +39,10 @@ export interface DryRunRequest {
   readonly settings?: readonly Statement[];
   readonly signal: AbortSignal;
 }
+
+/** Increment this when the file format or the content of a fingerprint changes. */
+const format = 2;
+const maxEntries = 50;
 
 /**
  * Returns a dry run that starts from an empty database, or from a copy of the live schema with the fingerprint `base`.
@@ -136,4 +145,51 @@ async function requireServer({ searchPath }: ShadowSettings, { version }: LiveSe
   throw new Error(
     `the mariadbd beside the migrator is ${installed ?? 'of an unknown version'}, the live server ${version}`,
   );
+}
+
+/** Returns the cache key for `parts`, which must be serializable as JSON. */
+function cacheKey(parts: unknown): string {
+  return sha256(JSON.stringify([format, parts]));
+}
+
+/** Returns the cached dry run, or undefined if it is missing or unreadable. */
+async function readDryRun(folder: string, key: string): Promise<DryRun | undefined> {
+  try {
+    const { steps, end } = JSON.parse(await readFile(fileOf(folder, key), 'utf8')) as {
+      steps: DryRun['steps'];
+      end: [string, string][];
+    };
+    return { steps, end: new Map(end) };
+  } catch {
+    // A missing, truncated or foreign file is just a cache miss.
+    return undefined;
+  }
+}
+
+/** Stores a dry run. A full or read-only disk is not an error, and nothing is cached then. */
+async function writeDryRun(folder: string, key: string, { steps, end }: DryRun): Promise<void> {
+  const path = fileOf(folder, key);
+  const unfinished = `${path}.${process.pid}`;
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await writeFile(unfinished, JSON.stringify({ steps, end: [...end] }), { mode: 0o600 });
+    await rename(unfinished, path);
+    await removeOldest(folder);
+  } catch {
+    await rm(unfinished, { force: true }).catch(() => undefined);
+  }
+}
+
+async function removeOldest(folder: string): Promise<void> {
+  const names = (await readdir(folder)).filter((name) => name.endsWith('.json'));
+  if (names.length <= maxEntries) return;
+  const files = await Promise.all(
+    names.map(async (name) => ({ path: join(folder, name), at: (await stat(join(folder, name))).mtimeMs })),
+  );
+  const oldest = files.toSorted((a, b) => a.at - b.at).slice(0, files.length - maxEntries);
+  for (const { path } of oldest) await rm(path, { force: true });
+}
+
+function fileOf(folder: string, key: string): string {
+  return join(folder, `${key}.json`);
 }

@@ -3,26 +3,32 @@
  * snapshot as its precondition.
  */
 import { valueAt } from '../../base/raw-value.ts';
-import { isReplicated } from '../../routing/handoff/replicated-table.ts';
-import { isJobStep, type ClusterStep, type PublishTableStep, type SessionStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from '../../kube/kube-object.ts';
-import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';
+import { isReplicated } from '../../routing/handoff/replicated-table.ts';
+import {
+  isJobStep,
+  type ClusterJobStep,
+  type ClusterStep,
+  type PublishTableStep,
+  type SessionStep,
+} from '../step.ts';
 import { ALL_OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database/database-writes.ts';
-import { applyJobStep } from './jobs/job-writes.ts';
+import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';
+import { cronJobName } from './jobs/cron-jobs.ts';
 import { migrationSource } from './objects/application-objects.ts';
-import { manifest, ownerOf, type Manifest, type DesiredObject } from './objects/manifest.ts';
 import { commandJob, migrationCommand } from './objects/command-job.ts';
-import { migrationJob, type JobExtent } from './objects/migration-job.ts';
-import { ownersData } from './objects/owner-table-data.ts';
-import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
 import { imagesOf, type Images } from './objects/container-settings.ts';
+import { manifest, ownerOf, type DesiredObject, type Manifest } from './objects/manifest.ts';
+import { migrationJob, type JobExtent } from './objects/migration-job.ts';
+import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
+import { ownersData } from './objects/owner-table-data.ts';
 import { desiredObject, type ClusterResolvedApp } from './objects/resolved-app.ts';
+import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
 import { scaleAnnotations } from './state/overrides.ts';
-import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 
 export interface ClusterWritesInput {
   readonly client: KubeClient;
@@ -249,4 +255,24 @@ const ABSENT = { resourceVersion: '1' };
 function identityOf(live: KubeObject): { resourceVersion?: string; uid?: string } {
   const { uid } = live.metadata;
   return { ...versionOf(live), ...(uid === undefined ? {} : { uid }) };
+}
+
+/** Suspends and resumes CronJobs, and starts manual runs. Each write has the observed version as its precondition. */
+async function applyJobStep(
+  step: ClusterJobStep,
+  {
+    client,
+    view,
+    object,
+  }: { readonly client: KubeClient; readonly view: ClusterView; readonly object: AppObject },
+): Promise<void> {
+  const { namespace, name: app } = object.metadata;
+  const [kind, name] =
+    step.kind === 'start-requested-job'
+      ? (['Job', step.id] as const)
+      : (['CronJob', cronJobName(app, step.job)] as const);
+  const live = view.get(kind, { namespace, name });
+  if (live === undefined) return;
+  const patch = { metadata: versionOf(live), spec: { suspend: step.kind === 'suspend-job' } };
+  await client.mergePatch(RESOURCE_TYPES[kind], { namespace, name }, patch);
 }

@@ -2,22 +2,22 @@
  * Caches what successive reconciliations of one application would recompute, since most of them see the same specs and
  * nearly the same objects. Each result is keyed by all its inputs, so the cache never affects a decision.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
+import type { KubeObject } from '../../kube/kube-object.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { decodeStoredText } from '../../routing/router/published-structure.ts';
 import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
-import type { KubeObject } from '../../kube/kube-object.ts';
-import { RenderCache } from './render-cache.ts';
 import {
   foundationLayer,
+  revisionHashes,
   routerLayer,
   serviceLayer,
-  revisionHashes,
   type RenderContext,
 } from './objects/application-objects.ts';
-import type { Manifest, DesiredObject } from './objects/manifest.ts';
-import { withHashAnnotation, type ClusterResolvedApp, appliedHash } from './objects/resolved-app.ts';
+import type { DesiredObject, Manifest } from './objects/manifest.ts';
+import { appliedHash, withHashAnnotation, type ClusterResolvedApp } from './objects/resolved-app.ts';
 import { routingStructure } from './objects/routing-structure.ts';
 import { driftOf } from './observe/drift.ts';
 
@@ -25,6 +25,68 @@ import { driftOf } from './observe/drift.ts';
 const SPECS = 4;
 /** Enough for the active table and those that a lagging informer may still show. */
 const TABLES = 3;
+
+/**
+ * Returns whether a recorded read gives the same result in this context. It must not be a closure over the context that
+ * it was recorded in, which would keep that reconciliation's snapshot of the whole cluster in memory.
+ */
+type IsUnchanged = (context: RenderContext) => boolean;
+
+interface CacheEntry<Result> {
+  readonly result: Result;
+  readonly values: string;
+  readonly reads: readonly IsUnchanged[];
+}
+
+/** Makes the compiler check that every function of the context is tracked. */
+type FunctionKeys = {
+  [Key in keyof RenderContext]-?: RenderContext[Key] extends (...args: never) => unknown ? Key : never;
+}[keyof RenderContext];
+
+/**
+ * Memoizes a render function. It records what the function reads from the render context, and renders again only when
+ * one of those values has changed.
+ */
+class RenderCache<Result> {
+  readonly #render: (context: RenderContext) => Result;
+  #cached: readonly CacheEntry<Result>[] = [];
+
+  /** @param render must read everything that can change from the context that it is given */
+  constructor(render: (context: RenderContext) => Result) {
+    this.#render = render;
+  }
+
+  /** @param values the context without its functions, serialized */
+  in(context: RenderContext, values: string): Result {
+    const known = this.#cached.find(
+      (one) => one.values === values && one.reads.every((holds) => holds(context)),
+    );
+    if (known !== undefined) return known.result;
+    const reads: IsUnchanged[] = [];
+    let isRandom = false;
+    const recorded = <Answer>(key: FunctionKeys, argument: unknown, answer: Answer): Answer => {
+      reads.push(isUnchanged(key, argument, answer));
+      return answer;
+    };
+    // A result with random values is not cached, so they are generated again until they have been stored.
+    const byChance = (made: string): string => {
+      isRandom = true;
+      return made;
+    };
+    const watched: Pick<RenderContext, FunctionKeys> = {
+      count: (service) => recorded('count', service, context.count(service)),
+      secret: (name) => recorded('secret', name, context.secret(name)),
+      configMap: (name) => recorded('configMap', name, context.configMap(name)),
+      deployed: (service) => recorded('deployed', service, context.deployed(service)),
+      random: (bytes) => byChance(context.random(bytes)),
+      certificate: () => byChance(context.certificate()),
+    };
+    const result = this.#render({ ...context, ...watched });
+    // The previous result is kept too, because a rollback returns to it.
+    if (!isRandom) this.#cached = [{ result, values, reads }, ...this.#cached.slice(0, 1)];
+    return result;
+  }
+}
 
 /** Each layer is cached separately, because a change to one rarely affects the others. */
 function layersOf(app: App) {
@@ -125,4 +187,8 @@ export class ReconcileCache {
     this.#histories.set(service, { text, changes });
     return changes;
   }
+}
+
+function isUnchanged(key: FunctionKeys, argument: unknown, answer: unknown): IsUnchanged {
+  return (now) => isDeepStrictEqual(Reflect.apply(now[key], now, [argument]), answer);
 }

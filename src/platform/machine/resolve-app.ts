@@ -2,38 +2,47 @@
  * Resolves an application on a machine: it reads values, chooses ports and creates passwords. The result contains
  * secrets and is never written or printed.
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { listeningServices } from '../../app/listening-services.ts';
+import type { App } from '../../app/model.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { tlsSecrets } from '../../app/tls-secrets.ts';
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { UserError } from '../../base/errors.ts';
-import { listeningServices } from '../../app/listening-services.ts';
-import type { App } from '../../app/model.ts';
-import { tlsSecrets } from '../../app/tls-secrets.ts';
-import type { MigrationSet } from '../../migration/files/migration-set.ts';
-import { lastContract } from '../../migration/release-phase.ts';
-import { readMigrations } from '../../migration/files/source.ts';
 import { ownBuild } from '../../base/own-build.ts';
-import type { ResolvedApp, ActiveAppState } from '../platform.ts';
-import { machineRevisionHash } from '../revision-hash.ts';
 import { requireProgram } from '../../base/programs.ts';
-import type { MachineContext } from './instances/environment.ts';
-import type { SavedPorts } from './ports/saved-ports.ts';
-import { resolveCertificates } from './routing/machine-certificate.ts';
+import { historyFile } from '../../database/cluster/agent-server.ts';
+import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
+import { NO_LEASE, topologyOf } from '../../database/cluster/lease.ts';
+import { serverPaths } from '../../database/server/server-config.ts';
+import { storedTables } from '../../database/tables/stored-tables.ts';
+import { changeRefusal } from '../../database/tables/table-safety.ts';
+import type { MigrationSet } from '../../migration/files/migration-set.ts';
+import { readMigrations } from '../../migration/files/source.ts';
+import { lastContract } from '../../migration/release-phase.ts';
+import type { ActiveAppState, ResolvedApp } from '../platform.ts';
+import { machineRevisionHash } from '../revision-hash.ts';
+import { refuseEmptyStart, resolveBackup, type ResolvedBackup } from './backup/resolve-backup.ts';
 import type { ResolvedDatabase } from './database/machine-database.ts';
+import { machinePreflight } from './database/machine-preflight.ts';
+import { memberFolder } from './database/member-processes.ts';
 import { migrationCommand, type MigrationCommand } from './database/migration-command.ts';
 import { resolveDatabase } from './database/resolve-database.ts';
-import { refuseEmptyStart, resolveBackup, type ResolvedBackup } from './backup/resolve-backup.ts';
-import { ROUTER } from './processes/process-record.ts';
-import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
-import type { ProcessView } from './processes/process-table.ts';
+import type { MachineContext } from './instances/environment.ts';
 import { serviceEnvironment } from './instances/service-environment.ts';
 import { workingFolder } from './instances/working-folder.ts';
+import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
+import type { SavedPorts } from './ports/saved-ports.ts';
+import { takenPort } from './ports/taken-port.ts';
+import { DATABASE, ROUTER } from './processes/process-record.ts';
+import type { ProcessView } from './processes/process-table.ts';
+import { resolveCertificates } from './routing/machine-certificate.ts';
 import type { Listener } from './service-proxy/listeners.ts';
 import { resolveListeners } from './service-proxy/service-proxy.ts';
-import { takenPort } from './ports/taken-port.ts';
-import { machinePreflight } from './database/machine-preflight.ts';
-import { requireSafeTables } from './database/topology-tables.ts';
+import { leaseFolder, type StateFolder } from './state/state-folder.ts';
 
 export interface MachineResolvedApp extends ResolvedApp {
   readonly database: ResolvedDatabase;
@@ -265,4 +274,33 @@ function structureOf(
 
 function digest(value: unknown): string {
   return shortDigest(JSON.stringify(value));
+}
+
+/**
+ * Rejects a topology change that the database's tables rule out, before any server restarts.
+ * Data that already has the desired topology is never rejected.
+ * @throws UserError that lists each table and its fix
+ */
+async function requireSafeTables({ database }: App, { state, shell }: MachineContext): Promise<void> {
+  if (!hasSeveralServers(database)) return;
+  const { present, data } = await presentData(state);
+  if (present === undefined || present === database.topology || !existsSync(data)) return;
+  const tables = await storedTables(data, database.name, {
+    searchPath: shell['PATH'] ?? '',
+    scratch: tmpdir(),
+  });
+  const refusal = changeRefusal(tables, database.topology);
+  if (refusal !== undefined)
+    throw new UserError(
+      `database.topology: ${refusal}\nKeep topology: ${present}, apply these statements in a migration, and then change it.`,
+    );
+}
+
+/** Returns the data's current topology, if it is known, and the primary's data directory. */
+async function presentData(state: StateFolder): Promise<{ present: string | undefined; data: string }> {
+  const folder = leaseFolder(state);
+  const lease = existsSync(folder) ? await new FileLeaseStore(folder).read() : NO_LEASE;
+  // A member's data has a history file, so it is not mistaken for a single server's when the lease is lost.
+  const present = topologyOf(lease) ?? (existsSync(historyFile(state.database)) ? undefined : 'single');
+  return { present, data: serverPaths(memberFolder(state, lease.primary ?? DATABASE)).data };
 }

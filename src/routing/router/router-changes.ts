@@ -2,15 +2,14 @@
  * Applies changes to one HAProxy, on a machine or in a pod. It writes the files first and updates the running process
  * afterwards, so an HAProxy started from the files is correct at any moment.
  */
-import { sleepOrThrow } from '../../base/sleep.ts';
 import { OperationError } from '../../base/errors.ts';
+import { CommandRefused, RouterUnreachable } from '../../base/haproxy/runtime-socket.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { checkConfig } from './check-config.ts';
 import type { BackendSpec, RouterSpec } from './config/router-spec.ts';
-import { renewCertificate, type RenewedCertificate } from './renew-certificate.ts';
 import type { RouterFiles } from './router-files.ts';
 import type { HaproxyRouter, NewServer } from './runtime/haproxy-router.ts';
-import { RouterUnreachable } from '../../base/haproxy/runtime-socket.ts';
 
 /** How long requests in flight may continue on a server that is being removed, in ms. */
 const REMOVE_GRACE = 1_000;
@@ -52,6 +51,13 @@ export interface RouterChangesDependencies {
   readonly isRunning: () => boolean;
   /** Sends SIGUSR2 to HAProxy's master process. */
   readonly signalReload: () => void;
+}
+
+interface RenewedCertificate {
+  /** Its position among the router's certificates. */
+  readonly index: number;
+  /** The chain and the private key. */
+  readonly pem: string;
 }
 
 export class RouterChanges {
@@ -158,6 +164,27 @@ async function falseIfUnreachable(question: () => Promise<boolean>): Promise<boo
     return await question();
   } catch (error) {
     if (error instanceof RouterUnreachable) return false;
+    throw error;
+  }
+}
+
+/**
+ * Replaces a certificate of a running HAProxy, on disk and in memory.
+ * The file is written first, so that an HAProxy started from it is correct at any moment.
+ * @throws CommandRefused when HAProxy rejects it; the previous certificate then stays active and is restored to the
+ * file
+ */
+export async function renewCertificate(
+  { files, haproxy }: { readonly files: RouterFiles; readonly haproxy: HaproxyRouter },
+  { index, pem }: RenewedCertificate,
+  signal?: AbortSignal,
+): Promise<void> {
+  const before = await files.certificate(index);
+  await files.writeCertificate(index, pem);
+  try {
+    await haproxy.setCertificate(index, pem, signal);
+  } catch (error) {
+    if (error instanceof CommandRefused && before !== undefined) await files.writeCertificate(index, before);
     throw error;
   }
 }

@@ -5,20 +5,30 @@
 import { Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { UserKey } from '../../app/model.ts';
-import { forward, forwardUpgrade, AUTHORIZATION, FORWARDED, type Forwarding } from './forward.ts';
-import { holdResponse } from './held-response.ts';
-import { respondAtExit } from './last-responses.ts';
+import { requestKey, type RequestKey } from '../../protocol/request-key.ts';
 import { now, type SessionInstance } from '../instance.ts';
 import type { Admission, RunningRequest } from '../state/admission.ts';
-import { DeadPeerDetector } from './dead-peers.ts';
-import { requestKey, type RequestKey } from '../../protocol/request-key.ts';
 import {
-  respondWithText,
-  respondUnavailable,
   refuseUpgrade,
+  respondUnavailable,
+  respondWithText,
   SessionUnavailableError,
 } from '../unavailable.ts';
 import type { WaitFailure } from '../waiting-room.ts';
+import { DeadPeerDetector } from './dead-peers.ts';
+import { AUTHORIZATION, forward, FORWARDED, forwardUpgrade, type Forwarding } from './forward.ts';
+import { holdResponse } from './held-response.ts';
+
+const BODY = 'The instance exited while it ran this request.\n';
+const RESPONSE = `HTTP/1.1 502 Bad Gateway\r\nContent-Type: text/plain\r\nContent-Length: ${BODY.length}\r\nConnection: close\r\n\r\n${BODY}`;
+
+const running = new Set<ServerResponse>();
+
+/** Node writes to a socket at once if the kernel has room, so this works although the event loop has ended. */
+process.on('exit', () => {
+  for (const { headersSent, socket } of running)
+    if (!headersSent && socket?.writable === true) socket.write(RESPONSE);
+});
 
 /** An unmasked WebSocket close frame (RFC 6455) with status 1012, "Service Restart". */
 const CLOSE_1012 = Buffer.from([0x88, 0x02, 0x03, 0xf4]);
@@ -222,4 +232,18 @@ interface GuardedRequest {
 function fail(response: ServerResponse, error: unknown): void {
   if (!(error instanceof SessionUnavailableError)) throw error;
   respondUnavailable(response, error.message);
+}
+
+function forget(this: ServerResponse): void {
+  running.delete(this);
+}
+
+/**
+ * Responds to the requests that are running when the process exits, as it does after an uncaught exception. If their
+ * connections only closed, the router would close the clients' too. Browsers and proxies then repeat a request, which
+ * may have caused the crash and would crash the backup owner next.
+ */
+function respondAtExit(response: ServerResponse): void {
+  running.add(response);
+  response.on('close', forget);
 }

@@ -3,19 +3,18 @@
  * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
  * `takeNews`.
  */
-import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';
+import { assignmentOf, NOBODY, type HandoffTable, type Member } from '../../protocol/handoff-table.ts';
+import { SLOTS } from '../../protocol/slot.ts';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
+import { PROMISE_MS } from '../timing.ts';
+import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';
 import { applySlotChange, type ServesFrom } from './apply-slot-change.ts';
 import { Handoffs, type ExportOptions, type PreCopyOptions, type Recipient } from './handoffs.ts';
-import type { SlotState, StoredSession } from './slot-state.ts';
 import { IncomingCopies } from './incoming-copies.ts';
 import { OutgoingCopies, type CopyOutcome } from './outgoing-copies.ts';
 import { OwnedSessions } from './owned-sessions.ts';
-import { SLOTS } from '../../protocol/slot.ts';
-import { changedSlots, isUnowned, backupOwnersOf } from './table-differences.ts';
+import type { SlotState, StoredSession } from './slot-state.ts';
 import { Tally, type KeeperState } from './tally.ts';
-import { assignmentOf, type Member, type HandoffTable } from '../../protocol/handoff-table.ts';
-import { PROMISE_MS } from '../timing.ts';
 
 /** A term that no real slot has, so that the first table changes every slot. */
 const NO_TERMS = new Uint32Array(SLOTS).fill(0xffff_ffff);
@@ -317,4 +316,37 @@ export class SessionKeeper {
     if (this.#table?.gone.has(incarnation) === true) return now;
     return Math.max(now, this.#incoming.promisedUntil(incarnation));
   }
+}
+
+/**
+ * Returns the run ids of the backup owners of this owner's slots. Each loop over all slots is a function of its own,
+ * for the reason given at `writeSlots`.
+ */
+function backupOwnersOf(table: HandoffTable, owner: string): Set<string> {
+  const self = table.members.findIndex(({ incarnation }) => incarnation === owner);
+  if (self === -1) return new Set();
+  const isSecond = new Uint8Array(NOBODY + 1);
+  markSeconds(isSecond, table, self);
+  const found = table.members.filter((_, place) => isSecond[place] === 1);
+  return new Set(found.map(({ incarnation }) => incarnation));
+}
+
+function markSeconds(isSecond: Uint8Array, { owners, seconds }: HandoffTable, owner: number): void {
+  for (let slot = 0; slot < owners.length; slot += 1)
+    if (owners[slot] === owner) isSecond[seconds[slot] ?? 0] = 1;
+}
+
+/** Returns the slots whose term differs. Every change to a slot changes its term. */
+function changedSlots(before: Uint32Array, after: Uint32Array): number[] {
+  const found: number[] = [];
+  for (let at = 0; at < after.length; at += 1) if (before[at] !== after[at]) found.push(at);
+  return found;
+}
+
+/** Whether the slot certainly had no living owner before this table. */
+function isUnowned(slot: number, before: HandoffTable | undefined, table: HandoffTable): boolean {
+  if (table.epoch === 1) return true;
+  if (before?.epoch !== table.epoch - 1) return false;
+  const { owner } = assignmentOf(before, slot);
+  return owner === undefined || table.gone.has(owner.incarnation);
 }

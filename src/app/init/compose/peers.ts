@@ -3,13 +3,15 @@ import { posix } from 'node:path';
 import { entriesOf, keysOf, valueAt } from '../../../base/raw-value.ts';
 import { COMPONENT_NAMES } from '../../schema/service-schema.ts';
 import { freeName, toLabel } from '../recognise.ts';
-import type { ComposeMount, ComposePort, ComposeService } from './project/compose-schema.ts';
-import { isActive, type ComposeFacts } from './inspect-compose.ts';
+import { pointsAt } from './database-use.ts';
+import { dotenvOf, isActive, type ComposeFacts } from './inspect-compose.ts';
 import { imageFacts, isDatabaseServer, speaksHttp, type ImageFacts } from './known-images.ts';
 import { mountedFiles } from './mounted-files.ts';
-import { withOwnDotenv } from './own-dotenv.ts';
+import type { ComposeMount, ComposePort, ComposeService } from './project/compose-schema.ts';
 import { HOST_WORD, referencesIn } from './references.ts';
 import type { Note, Peer, PeerPort } from './translation.ts';
+
+type Container = Pick<Peer, 'source' | 'variables'>;
 
 export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
   const all = Object.entries(facts.compose.services ?? {});
@@ -157,5 +159,36 @@ function toPeerPort({ target, published = '', host_ip = '' }: ComposePort): Peer
     port: Number(target),
     published: /^[1-9]\d*$/.test(published) ? Number(published) : undefined,
     isLocal: /^127\.|::1\]?$/.test(host_ip),
+  };
+}
+
+/**
+ * Finds the `.env` that an application reads by itself, although the Compose file does not name it.
+ * Treats the file as an `env_file`, if nothing else tells the container where the others are. Returns undefined otherwise.
+ * @param hosts the names of the other containers
+ */
+function withOwnDotenv(
+  { source, variables }: Container,
+  hosts: readonly string[],
+  { envFiles }: ComposeFacts,
+): Container | undefined {
+  const namesHost = (set: Peer['variables']): boolean =>
+    Object.entries(set).some(([name, value]) => HOST_WORD.test(name) && pointsAt(value, { hosts }));
+  const path = dotenvOf(source) ?? '';
+  const written = envFiles.get(path) ?? {};
+  if (!namesHost(written) || namesHost(variables)) return undefined;
+  // Most dotenv libraries expand references, and `envFrom` does not.
+  const known = new Map(Object.entries({ ...written, ...variables }));
+  const expanded = Object.entries(written).map(
+    ([name, value]) =>
+      [
+        name,
+        value.replaceAll(/\$\{(\w+)\}/g, (reference, other: string) => known.get(other) ?? reference),
+      ] as const,
+  );
+  const files: ComposeService['env_file'] = [{ path, required: 'false' }, ...(source.env_file ?? [])];
+  return {
+    source: { ...source, env_file: files },
+    variables: { ...Object.fromEntries(expanded), ...variables },
   };
 }

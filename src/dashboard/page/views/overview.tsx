@@ -4,14 +4,14 @@ import { useState } from 'preact/hooks';
 import { counted, firstLine, listed } from '../../../base/format.ts';
 import type { Problem } from '../../../controller/problems/order-problems.ts';
 import type { JobStatus } from '../../../platform/job-status.ts';
+import type { ServiceStatus } from '../../../platform/status.ts';
 import type { Series, Snapshot, Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Diagram } from '../diagram.tsx';
 import { EventList } from '../events.tsx';
-import { dateAndTime, latest, MEASURES, number } from '../format.ts';
+import { dateAndTime, latest, MEASURES, number, percent } from '../format.ts';
 import { Card, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
-import { Canary } from './canary.tsx';
 
 const FIRST_PROBLEMS = 5;
 const FIRST_CHARACTERS = 300;
@@ -135,5 +135,45 @@ function Sparkline({ values }: { values: Series }): VNode {
       {known.length > 1 && <polygon points={`0,32 ${points} ${last},32`} />}
       <polyline points={points} />
     </svg>
+  );
+}
+
+/** A canary's step, with the figures of both versions side by side. */
+function Canary({ service: { name, rollout } }: { service: ServiceStatus }): VNode | null {
+  if (rollout?.preview === undefined) return null;
+  const { steps, share, stable, canary } = rollout;
+  const versions = [
+    { title: 'New', users: share, ...canary },
+    { title: 'Old', users: 100 - share, ...stable },
+  ];
+  return (
+    <Card title={`Canary of ${name}`} aside={<span class="dim">Steps: {[...steps, 100].join(' → ')} %</span>}>
+      <table>
+        <thead>
+          <tr>
+            <th>Version</th>
+            <th class="end">Users</th>
+            <th class="end optional">Requests</th>
+            <th class="end">Errors</th>
+            <th class="end optional">Median</th>
+            <th class="end">p95</th>
+            <th class="end optional">p99</th>
+          </tr>
+        </thead>
+        <tbody>
+          {versions.map(({ title, users, requests, errors, p50, p95, p99 }) => (
+            <tr key={title}>
+              <th scope="row">{title}</th>
+              <td class="end">{users} %</td>
+              <td class="end optional">{number(requests)}</td>
+              <td class="end">{requests === 0 ? '–' : percent(errors / requests)}</td>
+              <td class="end optional">{number(p50)} ms</td>
+              <td class="end">{number(p95)} ms</td>
+              <td class="end optional">{number(p99)} ms</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Card>
   );
 }

@@ -24,7 +24,6 @@ import {
   selectRows,
   type CopiedTable,
 } from './copy-statements.ts';
-import { missingPrivileges } from './missing-privileges.ts';
 
 /** The source waits an hour for a slow import. A comment with a version of MySQL is skipped by MariaDB, and the reverse. */
 const SETTINGS =
@@ -33,6 +32,10 @@ const SETTINGS =
 
 /** An INSERT is at most this long unless it has only one row, in bytes. */
 const STATEMENT_BYTES = 512 * 1024;
+
+const NEEDED = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
+/** Each of these lists the routines. Reading one of another account takes more, but that failure is not silent. */
+const FOR_ROUTINES = ['EXECUTE', 'ALTER ROUTINE', 'CREATE ROUTINE', 'SHOW_ROUTINE'];
 
 export class SourceDatabase implements Disposable {
   readonly notes: string[] = [];
@@ -193,4 +196,31 @@ export class SourceDatabase implements Disposable {
 
 function queryable(connection: Connection): Queryable {
   return { rows: async (sql) => (await connection.query<RowDataPacket[]>(sql))[0] };
+}
+
+/**
+ * A server hides the tables, triggers, events and routines that an account has no privilege for, so a copy would lack them.
+ * @param grants the rows of SHOW GRANTS
+ */
+function missingPrivileges(grants: readonly string[], database: string): string[] {
+  const held = privilegesOn(grants, database);
+  if (held.includes('ALL PRIVILEGES')) return [];
+  const seesRoutines =
+    FOR_ROUTINES.some((one) => held.includes(one)) || privilegesOn(grants, '').includes('SELECT');
+  return [...NEEDED.filter((one) => !held.includes(one)), ...(seesRoutines ? [] : ['EXECUTE'])];
+}
+
+function privilegesOn(grants: readonly string[], database: string): string[] {
+  return grants.flatMap((grant) => {
+    const [, list, pattern = '%'] = /^GRANT ([A-Z_, ]+) ON (?:\*|`((?:[^`]|``)+)`)\.\* TO /.exec(grant) ?? [];
+    return list !== undefined && isLike(database, pattern.replaceAll('``', '`')) ? list.split(/, ?/) : [];
+  });
+}
+
+function isLike(name: string, pattern: string): boolean {
+  const source = pattern.replaceAll(
+    /\\?[^]/g,
+    (part) => ({ '%': '.*', _: '.' })[part] ?? part.slice(-1).replace(/\W/, '\\$&'),
+  );
+  return new RegExp(`^${source}$`).test(name);
 }

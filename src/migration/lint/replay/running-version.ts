@@ -2,21 +2,21 @@
  * Models the application version that runs while migrations are applied. It finds how each statement affects that
  * version by replaying the recording, or, where that is impossible, from the names that are removed.
  */
-
 import type { Schema } from '../../schema/fingerprint.ts';
 import type { SchemaChange } from '../../schema/schema-difference.ts';
 import type { MigrationStep } from '../../shadow/dry-run.ts';
-import type { ReplayBaseline } from './baseline.ts';
-import { brokenFindings } from './broken-findings.ts';
-import { changeTraitsOf, changesPlanOnly, type ChangeTraits } from '../change-traits.ts';
-import { isConcerned } from './affected-writes.ts';
-import type { TableRows } from './effect.ts';
-import { findingOf, type LintFinding } from '../finding.ts';
+import { changesPlanOnly, changeTraitsOf, type ChangeTraits } from '../change-traits.ts';
+import { affectedStatement, findingOf, type LintFinding } from '../finding.ts';
 import type { RecordedStatement } from '../recording.ts';
+import type { LintRule } from '../rules.ts';
+import { lostFindings, lostNames, namedUses, requiredColumns, type RemovedNames } from '../unrecorded.ts';
 import { refusedValues } from '../values/refused-values.ts';
+import { isConcerned } from './affected-writes.ts';
+import type { ReplayBaseline } from './baseline.ts';
+import type { TableRows } from './effect.ts';
+import type { BehaviorChange } from './outcome.ts';
 import { replayAll, type ReplayContext } from './replay-all.ts';
 import { trackerOf, type BrokenStatement, type StatementTracker } from './statement-tracker.ts';
-import { lostFindings, lostNames, namedUses, requiredColumns, type RemovedNames } from '../unrecorded.ts';
 
 /** A migration statement's effect on the schema. */
 export interface SchemaStep {
@@ -31,6 +31,19 @@ export interface RunningVersionContext extends ReplayContext {
   /** The tables with synthetic rows. */
   readonly madeUp?: readonly string[];
 }
+
+const ruleOf: Readonly<Record<BehaviorChange['how'], LintRule>> = {
+  error: 'breaks-statement',
+  rows: 'changes-result',
+  effect: 'changes-effect',
+  warning: 'adds-warning',
+};
+
+const guess = {
+  severity: 'warning',
+  message: 'the running version may miss the rows that are deleted here: those on the shadow are synthetic',
+  rewrite: 'make sure that no running version needs such rows',
+} as const;
 
 export class RunningVersion {
   readonly #context: RunningVersionContext;
@@ -115,4 +128,35 @@ export class RunningVersion {
     const message = `an INSERT that gives no value for ${columns.join(', ')} is refused from now on`;
     return [findingOf(step, { rule: 'requires-value', severity: 'warning', message })];
   }
+}
+
+/** Returns one finding on the migration for each combination of step, rule and error among the broken statements. */
+function brokenFindings(
+  broken: readonly BrokenStatement[],
+  traits: ReadonlyMap<MigrationStep, ChangeTraits>,
+): LintFinding[] {
+  const groups = Map.groupBy(
+    broken,
+    ({ step: { file, statement }, difference: { how, code }, until, isGuess }) =>
+      JSON.stringify([file.file, statement.index, how, code ?? 0, until !== undefined, isGuess]),
+  );
+  return [...groups.values()].flatMap((group) => {
+    const [first] = group;
+    if (!first) return [];
+    const { step, difference } = first;
+    const uses = group.map(({ recorded, difference, until }) => ({
+      ...affectedStatement(recorded, difference.detail),
+      ...(until === undefined ? {} : { until }),
+    }));
+    const { how, code } = difference;
+    return [
+      findingOf(step, {
+        rule: ruleOf[how],
+        uses,
+        ...traits.get(step),
+        ...(code === undefined ? {} : { code }),
+        ...(first.isGuess === true ? guess : {}),
+      }),
+    ];
+  });
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entriesOf, isMap, keysOf, valueAt } from '../../../base/raw-value.ts';
+import { specSchema } from './app-definition.ts';
 import { SPEC_RULES } from './spec-rules.ts';
-import { specSchema } from './spec-schema.ts';
 import { structuralSchema } from './structural-schema.ts';
 
 /** Returns `schema` and every schema inside it, with their paths. */

@@ -10,12 +10,12 @@
  *     ANY/old/ holdfast_redirect|/old|302|/new|/new/
  *     OWN/ holdfast_no_route|a.example and b.example
  */
-import { isWildcard } from '../../../app/request-match.ts';
+import type { Redirect, RequestMatch, Route } from '../../../app/model.ts';
+import { byPath, byPrecedence, hostsOf, isWildcard } from '../../../app/request-match.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import { listed } from '../../../base/format.ts';
 import { token } from '../../../base/haproxy/syntax.ts';
-import { routeRules, type RouteRule } from './route-rules.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 /** The backends that respond with 404 and with a redirect. No service can have these names. */
@@ -37,6 +37,16 @@ export interface RouteMap {
 }
 
 type Routing = Pick<RouterSpec, 'routes' | 'redirects'>;
+
+/** Several hosts have different routes for this path. */
+interface AmbiguousPath extends RequestMatch {
+  readonly hosts: readonly string[];
+}
+
+export type RouteRule = (Route | Redirect | AmbiguousPath) & {
+  /** Set if the rule applies only to requests for the router itself. */
+  readonly isForOwnHost?: true;
+};
 
 /** Returns whether the path alone chooses a service, and nothing else happens. The map's keys then have no scope. */
 export function isByPathAlone({ routes, redirects = [] }: Routing): boolean {
@@ -79,4 +89,23 @@ function fieldsOf(rule: RouteRule): string[] {
 function asFolder(text: string): string {
   if (/^[\w.~:/%-]+$/.test(text)) return text.replace(/\/?$/, '/');
   throw new UserError(`The router cannot use the path or URL ${JSON.stringify(text)}`);
+}
+
+/**
+ * Returns the rules, of which the first that matches applies. A request for the router itself that no other rule
+ * matches gets the host routes by their paths alone, so that ROUTER_URL and the address in `status` work.
+ */
+export function routeRules({
+  routes,
+  redirects = [],
+}: Pick<RouterSpec, 'routes' | 'redirects'>): RouteRule[] {
+  const ofHosts = routes.filter(({ host }) => host !== undefined).toSorted(byPath);
+  const byPathAlone = [...Map.groupBy(ofHosts, ({ path }) => path)].map(([path, all]): RouteRule => {
+    const [first] = all;
+    const isSame = ({ service, stripPrefix }: Route): boolean =>
+      service === first?.service && stripPrefix === first.stripPrefix;
+    const target = first !== undefined && all.every(isSame) ? first : { path, hosts: hostsOf(all) };
+    return { ...target, host: undefined, isForOwnHost: true };
+  });
+  return [...[...redirects, ...routes].toSorted(byPrecedence), ...byPathAlone];
 }

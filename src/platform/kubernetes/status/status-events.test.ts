@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { makeTable } from '../../../routing/tables/make-table.ts';
+import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { eventOf } from './event-of-step.ts';
-import { lossEvents } from './loss-events.ts';
+import { lossEvents, roleEvents } from './status-events.ts';
+import type { NewCondition } from './report-status.ts';
 
 const OWNER = { id: 'cart-a', state: 'ready', incarnation: 'uid/0', share: 0.5 };
 
@@ -33,4 +34,23 @@ test('with handoff, the Warning comes from the owner table that drops the sessio
   const step = { kind: 'publish-table', table, moved: 1, reason: 'cart-b has ended' } as const;
   const { type, reason } = eventOf({ ...step, losesSessions: true }) ?? {};
   assert.deepEqual([type, reason, eventOf(step)?.type], ['Warning', 'SessionsLost', 'Normal']);
+});
+
+const standby = (status: 'True' | 'False', message: string): NewCondition[] => [
+  { type: 'DatabaseRedundant', status, message },
+];
+const described = (before: NewCondition[], now: NewCondition[]): string[] =>
+  roleEvents(before, now).map(({ type, reason, note }) => `${type} ${reason}: ${note}`);
+
+test('each role change is an Event, and a warning if no standby is left', () => {
+  assert.deepEqual(described(standby('True', 'a, b'), standby('False', 'b')), ['Warning NoStandby: b']);
+  assert.deepEqual(described(standby('True', 'a, b'), standby('True', 'b, c')), [
+    'Normal StandbyReady: b, c',
+  ]);
+});
+
+test('unchanged roles, a new database and a single server cause no Event', () => {
+  assert.deepEqual(described(standby('True', 'a, b'), standby('True', 'a, b')), []);
+  assert.deepEqual(described([], standby('False', 'nobody')), []);
+  assert.deepEqual(described(standby('True', 'a, b'), []), []);
 });
