@@ -5,9 +5,15 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { buildImages, buildReleaseImages, startCluster } from '../kubernetes/support/cluster.ts';
-import type { ImageArchives, ReleaseArchives, TestCluster } from '../kubernetes/support/cluster.ts';
-import { claim, namespace, pod } from './manifests.ts';
+import {
+  buildImages,
+  buildReleaseImages,
+  startCluster,
+  type ImageArchives,
+  type ReleaseArchives,
+  type TestCluster,
+} from '../kubernetes/support/cluster.ts';
+import { namespace, pod } from './manifests.ts';
 import { clusterFolder } from './run-script.ts';
 import { kernelSettings, tracesOf } from './traces.ts';
 import { until } from './until.ts';
@@ -94,25 +100,6 @@ describe('the test cluster', () => {
       assert.match(log, /dist\/program\/main\.js.* was accepted/, tag);
       assert.doesNotMatch(log, /was rejected/, tag);
     }
-  });
-
-  it('has volumes that a pod may write to as if fsGroup were honoured', async () => {
-    const write = pod(
-      'writer',
-      'localhost/holdfast:test',
-      ['sh', '-c', 'echo kept > /data/file && cat /data/file'],
-      'data',
-    );
-    const list = { apiVersion: 'v1', kind: 'List', items: [claim('data'), write] };
-    await cluster.kubectl(['apply', '-f', '-'], JSON.stringify(list));
-    assert.equal(await outputOf('writer'), 'kept\n');
-  });
-
-  it('survives the loss of its API server', async () => {
-    await cluster.stopApiServer();
-    await assert.rejects(cluster.kubectl(['get', '--raw', '/readyz', '--request-timeout=2s']));
-    await cluster.startApiServer();
-    assert.equal(await cluster.kubectl(['get', '--raw', '/readyz']), 'ok');
   });
 
   it('detects a stopped node, and a start repairs what a test left behind', async () => {

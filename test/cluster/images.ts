@@ -93,7 +93,7 @@ async function build(options: readonly string[]): Promise<string> {
   const run = { env: process.env, timeoutMs: buildTimeoutMs };
   await runScript(join(clusterFolder, 'prepare'), [], run);
   const cache = cacheFolder(process.env);
-  const folder = join(cache, ['built', ...options, await contentHash()].join('-'));
+  const folder = join(cache, ['built', ...options, await contentHash(SOURCES)].join('-'));
   if (!existsSync(folder)) {
     const unfinished = await mkdtemp(join(cache, 'building-'));
     try {
@@ -112,10 +112,10 @@ async function build(options: readonly string[]): Promise<string> {
   return folder;
 }
 
-/** Hashes everything that can affect an image. Tests cannot. */
-async function contentHash(): Promise<string> {
+/** Hashes files and folders of the repository, without their tests. */
+export async function contentHash(sources: readonly string[]): Promise<string> {
   const hash = createHash('sha256');
-  for (const source of SOURCES)
+  for (const source of sources)
     for (const file of await filesOf(source))
       hash.update(`${file}\0`).update(await readFile(join(repository, file)));
   return hash.digest('hex').slice(0, 16);

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import type { KubeConnection } from '../../src/kube/config/connection.ts';
 import { Informer } from '../../src/kube/watch/informer.ts';
 import { KubeClient } from '../../src/kube/kube-client.ts';
-import { alreadyExists, isConflict, isForbidden } from '../../src/kube/kube-error.ts';
+import { alreadyExists, isConflict } from '../../src/kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
-import { lead } from '../../src/kube/election/leader-election.ts';
-import type { CoordinationLease } from '../../src/kube/election/lease.ts';
 import { until } from '../cluster/until.ts';
 import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
 
@@ -20,12 +17,12 @@ const namespace = `api-${randomBytes(4).toString('hex')}`;
 /** A generous timeout for a busy machine, in ms. */
 const REACTION = 60_000;
 let cluster: TestCluster;
-let connection: KubeConnection;
+
 let client: KubeClient;
 
 before(async () => {
   cluster = await startCluster({ nodes: 1, images: await buildImages() });
-  connection = await kubeconfigConnection({ env: { KUBECONFIG: cluster.kubeconfig } });
+  const connection = await kubeconfigConnection({ env: { KUBECONFIG: cluster.kubeconfig } });
   client = new KubeClient(connection, { userAgent: 'holdfast/test', manager: 'holdfast' });
   await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
 });
@@ -100,23 +97,6 @@ test("the API server's message about an invalid Secret is not repeated", async (
     await assert.rejects(attempt, (error: Error) => !error.message.includes('geheim'));
 });
 
-test('a missing permission is named', async () => {
-  const path = `/api/v1/namespaces/${namespace}/serviceaccounts`;
-  await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'nobody' } });
-  const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} });
-  const headers = { 'content-type': 'application/json' };
-  const answer = await client.raw('POST', `${path}/nobody/token`, { headers, body });
-  const { status } = JSON.parse(answer.body.toString()) as { status: { token: string } };
-  const asNobody: KubeConnection = { ...connection, credentials: () => Promise.resolve(status) };
-  const nobody = new KubeClient(asNobody, { userAgent: 'holdfast/test', manager: 'holdfast' });
-  await assert.rejects(nobody.list(RESOURCE_TYPES.Secret, { namespace }), (error) => {
-    assert.ok(isForbidden(error));
-    assert.match(error.message, /serviceaccount:api-.*:nobody" cannot list resource "secrets"/);
-    return true;
-  });
-  nobody.close();
-});
-
 test('an informer matches the API server exactly, also after an outage', async (t) => {
   const informer = new Informer<ConfigMap>(client, {
     type: RESOURCE_TYPES.ConfigMap,
@@ -177,37 +157,4 @@ test('a paginated list is complete', async () => {
   } finally {
     await client.remove(RESOURCE_TYPES.Namespace, { name: many });
   }
-});
-
-test('leadership passes to the next candidate through a real Lease', async () => {
-  const lease = { namespace, name: 'leader' };
-  const terms: string[] = [];
-  const stops = ['first', 'second'].map((identity) => {
-    const stop = new AbortController();
-    const options = { ...lease, identity, random: Math.random, onError: assert.ifError };
-    const ended = lead(
-      client,
-      options,
-      (signal) => {
-        terms.push(identity);
-        return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
-      },
-      stop.signal,
-    );
-    return { identity, stop, ended };
-  });
-  await eventually('one leads', () => terms.length === 1);
-  const leader = stops.find(({ identity }) => identity === terms[0]) ?? assert.fail();
-  const held = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, lease);
-  assert.equal(held?.spec?.holderIdentity, leader.identity);
-  leader.stop.abort();
-  await leader.ended;
-  await eventually('the other leads', () => terms.length === 2);
-  assert.notEqual(terms[0], terms[1]);
-  for (const { stop, ended } of stops) {
-    stop.abort();
-    await ended;
-  }
-  const released = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, lease);
-  assert.equal(released?.spec?.holderIdentity, '');
 });

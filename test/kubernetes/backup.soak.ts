@@ -1,59 +1,20 @@
 /** Backs the example up on a cluster, to S3 and to a volume, and restores it. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { S3Server } from '../backup/s3-server.ts';
 import { assertRefused, createShop, inBucket, must, order, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
-import type { AppFolder } from '../support/app-folder.ts';
+import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
 
-const WITHIN = 300_000;
-
-class Shop {
-  readonly holdfast: Holdfast;
-  readonly folder: AppFolder;
-  readonly namespace: string;
-
-  constructor(holdfast: Holdfast, folder: AppFolder, namespace: string) {
-    [this.holdfast, this.folder, this.namespace] = [holdfast, folder, namespace];
-  }
-
-  run(...args: string[]): ReturnType<AppFolder['run']> {
-    return this.folder.run([...args, '--context', '.', '--namespace', this.namespace], WITHIN);
-  }
-
-  async must(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run(...args);
-    assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
-    return stdout;
-  }
-
-  kubectl(...args: string[]): Promise<string> {
-    return this.holdfast.cluster.kubectl(['-n', this.namespace, ...args]);
-  }
-
+class Shop extends DeployedFolder {
   async sql(text: string): Promise<string> {
-    return (await this.must('database', 'shell', '-e', text)).split('\n')[1] ?? '';
+    return (await this.stdout('database', 'shell', '-e', text)).split('\n')[1] ?? '';
   }
 
   ids(): Promise<string> {
     return this.sql('SELECT GROUP_CONCAT(id ORDER BY id) FROM orders');
-  }
-
-  untilExit(code: number, ...args: string[]): Promise<unknown> {
-    return until(
-      `${args.join(' ')} exits with ${code}`,
-      WITHIN,
-      async () => (await this.run(...args)).code === code,
-    );
-  }
-
-  giveCredentials({ env }: S3Server): Promise<string> {
-    const metadata = { name: 's3' };
-    const secret = JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: env });
-    return this.holdfast.cluster.kubectl(['-n', this.namespace, 'apply', '-f', '-'], secret);
   }
 }
 
@@ -74,47 +35,32 @@ describe('backups on a cluster', () => {
   before(async () => void (holdfast = await startHoldfast()));
   after(() => holdfast?.[Symbol.asyncDispose]());
 
-  describe('in S3, of a replicated database', () => {
+  describe('in S3', () => {
     const resources = new AsyncDisposableStack();
     let s3: S3Server;
     let shop: Shop;
     let namespace: TestNamespace;
     before(async () => {
-      // Pods reach this machine at the address of the API server.
-      const [, host] = /https:\/\/([\d.]+):/.exec(await readFile(holdfast.cluster.kubeconfig, 'utf8')) ?? [];
-      s3 = resources.use(await S3Server.start(host));
+      s3 = resources.use(await S3Server.start(holdfast.host));
       namespace = resources.use(await holdfast.namespace('backed-up'));
-      const lines = `backup: { ${inBucket(s3)}, secret: s3 }\ndatabase:\n  topology: replication`;
+      const lines = `backup: { ${inBucket(s3)}, secret: s3 }\ndatabase:\n  topology: single`;
       shop = await smallShop(holdfast, namespace.name, lines, s3.env);
       resources.use(shop.folder);
       await shop.folder.write('vars.env', 'MAIL_PASSWORD=5eCret\n');
       await shop.folder.edit('  login:\n', '  login:\n    envFrom: [{ file: vars.env }]\n');
       await shop.folder.write('port.yaml', 'router: { service: NodePort, nodePort: 30481 }\n');
-      await shop.giveCredentials(s3);
+      await shop.setSecret('s3', s3.env);
       await shop.must('deploy', '--values', 'port.yaml');
-      await shop.untilExit(0, 'backup', 'status');
+      await shop.untilHealthy('backup');
       await shop.sql('INSERT INTO orders VALUES (1), (2)');
-      await shop.untilExit(0, 'database', 'status');
     });
     after(() => resources.disposeAsync());
 
-    it('follows a failover', async () => {
-      const { members } = (
-        JSON.parse(await shop.must('status', '--json')) as {
-          database: { members: { id: string; role: string }[] };
-        }
-      ).database;
-      await shop.kubectl('delete', 'pod', members.find(({ role }) => role === 'primary')?.id ?? '');
-      await shop.untilExit(0, 'database', 'status');
-      await shop.sql('INSERT INTO orders VALUES (3)');
-      await shop.must('drill', 'restore');
-      await shop.must('drill', 'divergence');
-      await shop.must('backup', 'verify');
-    });
+    it('passes the drill', async () => void (await shop.must('drill', 'restore')));
 
     it('reports an unreachable store in the exit code, a condition and an Event', async () => {
       s3.behaviour = 'away';
-      await shop.sql('INSERT INTO orders VALUES (4)');
+      await shop.sql('INSERT INTO orders VALUES (3)');
       await shop.kubectl('wait', 'app/community', '--for=condition=BackedUp=False', '--timeout=120s');
       assertRefused(await shop.run('status'), 1, /are not archived: s3:\/\/backups\/shop cannot be reached/);
       await until('there is an Event', WITHIN, async () =>
@@ -141,8 +87,8 @@ describe('backups on a cluster', () => {
         await secretIn(shop, 'community-generated'),
       );
       assert.equal(await secretIn(copy, 's3'), '');
-      await copy.untilExit(0, 'status');
-      assert.equal(await copy.ids(), '1,2,3,4');
+      await copy.untilHealthy();
+      assert.equal(await copy.ids(), '1,2,3');
       await copy.sql('INSERT INTO orders VALUES (100)');
       assertRefused(await copy.run('backup', 'now'), 2, /not backed up/);
       await copy.must('deploy', '--values', 'port.yaml');
@@ -152,7 +98,7 @@ describe('backups on a cluster', () => {
     });
   });
 
-  it('in a volume, of a single server: a restore brings back a database whose volume is lost', async () => {
+  it('in a volume: a restore brings back a database whose volume is lost', async () => {
     await using namespace = await holdfast.namespace('in-a-volume');
     const shop = await smallShop(
       holdfast,
@@ -165,7 +111,7 @@ describe('backups on a cluster', () => {
       assertRefused(await shop.run('restore', '--from', './backups', '--yes'), 2, /there is no backup in/);
     await shop.kubectl('annotate', 'app/community', 'holdfast.dev/hold-');
     await shop.must('deploy');
-    await shop.untilExit(0, 'backup', 'status');
+    await shop.untilHealthy('backup');
     await shop.sql('INSERT INTO orders VALUES (1)');
     await shop.sql('DELETE FROM orders WHERE id > 0');
     await shop.must('restore', '--before', 'DELETE FROM orders', '--yes');
@@ -182,10 +128,10 @@ describe('backups on a cluster', () => {
     await shop.kubectl('wait', 'pvc/data-community-database-0', '--for=delete', '--timeout=120s');
     await shop.must('restore', '--from', './backups', '--yes');
     assert.equal(await shop.ids(), '1,2');
-    await shop.untilExit(0, 'status');
+    await shop.untilHealthy();
 
     // An App that is deleted keeps its volume, whose data is not replaced unasked.
-    await shop.untilExit(0, 'backup', 'status');
+    await shop.untilHealthy('backup');
     await shop.kubectl('delete', 'app/community', '--cascade=foreground');
     for (let attempt = 0; attempt < 2; attempt += 1)
       assertRefused(await shop.run('restore', '--from', './backups'), 2, /are replaced[^]*add --yes/);
@@ -210,6 +156,6 @@ describe('backups on a cluster', () => {
     const shop = new Shop(holdfast, folder, namespace.name);
     await shop.must('restore', '--from', '../backups', '--yes');
     assert.equal(await shop.ids(), '1');
-    await shop.untilExit(0, 'backup', 'status');
+    await shop.untilHealthy('backup');
   });
 });

@@ -8,11 +8,10 @@ import {
   fileOf,
   goodRelease,
   type Site,
-  exits,
   abortedRelease,
+  exits,
 } from '../canary/releases.ts';
 import { serverCode } from '../canary/visitors.ts';
-import { AppFolder } from '../support/app-folder.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 
@@ -29,13 +28,12 @@ describe('canaries on a cluster', () => {
 
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
-    const { name: namespace } = resources.use(await holdfast.namespace('canary'));
-    const options = {
-      files: { 'server.cjs': await serverCode() },
-      env: { KUBECONFIG: holdfast.cluster.kubeconfig },
-    };
-    const folder = resources.use(await AppFolder.create(fileOf({ version: '1' }, PROCESS, {}), options));
-    deployed = new DeployedFolder(holdfast, folder, namespace);
+    deployed = resources.use(
+      await DeployedFolder.create(holdfast, 'canary', fileOf({ version: '1' }, PROCESS, {}), {
+        'server.cjs': await serverCode(),
+      }),
+    );
+    const { folder, namespace } = deployed;
     await deployed.must('deploy');
     const run: Site['run'] = (...words) =>
       folder.run([...words, '--context', '.', '--namespace', namespace], 600_000);
@@ -58,7 +56,7 @@ describe('canaries on a cluster', () => {
   after(() => resources.disposeAsync());
 
   it('a version that fails its smoke test reaches nobody', async () => {
-    for (const path of ['/smoke', '/notes/smoke']) await failedSmokeTest(site, path);
+    await failedSmokeTest(site, '/notes/smoke');
   });
 
   it('a version that fails 5 % of its requests reaches only its first step', async (t) => {

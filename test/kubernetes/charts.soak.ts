@@ -23,6 +23,15 @@ function run(version: HelmVersion, args: readonly string[], values: unknown = {}
   return stdout;
 }
 
+test('an App is not ready for Helm until a controller has observed it', () => {
+  const values = { ...exampleSpec(), global: { holdfast: { waitSeconds: 0 } } };
+  assert.throws(
+    () => run('helm4', ['install', 'unseen', 'charts/app', '--wait', '--timeout=5s'], values),
+    /App\/strict\/community.*InProgress/,
+  );
+  run('helm4', ['uninstall', 'unseen']);
+});
+
 for (const version of HELMS)
   test(`${version} installs, upgrades and removes the charts; the App CRD stays`, async () => {
     await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);

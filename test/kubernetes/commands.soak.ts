@@ -11,47 +11,42 @@ import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe
 import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import type { AppFolder, Result } from '../support/app-folder.ts';
-import { soak } from '../support/soak.ts';
 import { buildImages } from './support/cluster.ts';
-import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
+import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
+import { startHoldfast, type Holdfast, CONTROLLER_NAMESPACE } from './support/holdfast.ts';
 import { loadUnderTags } from './support/more-tags.ts';
-import { onCluster, shopFolder } from './support/shop-folder.ts';
+import { shopFolder } from './support/shop-folder.ts';
 
 const LOGIN = 'localhost/community/login';
 const FOLLOW_MS = 60_000;
 
 describe('the commands on a cluster', () => {
+  const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
-  let space: TestNamespace;
+  let cli: DeployedFolder;
   let folder: AppFolder;
-  before(async () => {
-    holdfast = await startHoldfast();
-    await loadUnderTags(holdfast.cluster, (await buildImages()).login, ['2']);
-    space = await holdfast.namespace('verbs');
-    folder = await shopFolder(holdfast.cluster);
-  });
-  after(async () => {
-    await folder.dispose();
-    await space[Symbol.asyncDispose]();
-    await holdfast[Symbol.asyncDispose]();
-  });
 
-  const run = async (...args: string[]): Promise<Result> => onCluster(folder, space.name, args);
-  const must = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await run(...args);
-    assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
-    return stdout;
-  };
+  before(async () => {
+    holdfast = resources.use(await startHoldfast());
+    await loadUnderTags(holdfast.cluster, (await buildImages()).login, ['2']);
+    const { name } = resources.use(await holdfast.namespace('verbs'));
+    folder = resources.use(await shopFolder(holdfast.cluster));
+    cli = new DeployedFolder(holdfast, folder, name);
+  });
+  after(() => resources.disposeAsync());
+
+  const run = (...args: string[]): Promise<Result> => cli.run(...args);
+  const must = (...args: string[]): Promise<string> => cli.stdout(...args);
   const json = async <T>(...args: string[]): Promise<T> => JSON.parse(await must(...args, '--json')) as T;
   const app = async (): Promise<AppObject> => {
-    const ref = { namespace: space.name, name: 'community' };
+    const ref = { namespace: cli.namespace, name: 'community' };
     const found = await holdfast.client.get<AppObject>(RESOURCE_TYPES.App, ref);
     assert.ok(found, 'the App is gone');
     return found;
   };
   const files = async (): Promise<ConfigMap[]> => {
     const labelSelector = 'app.kubernetes.io/name=migration-files';
-    const selector = { namespace: space.name, labelSelector };
+    const selector = { namespace: cli.namespace, labelSelector };
     return (await holdfast.client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items;
   };
 
@@ -105,10 +100,18 @@ describe('the commands on a cluster', () => {
     assert.match(await must('wait'), /community is ready/);
   });
 
-  it('scale stays within the bounds of the file', async () => {
-    const { code, stderr } = await run('scale', 'login=9');
-    assert.equal(code, 2);
-    assert.match(stderr, /login can have 2 to 6 instances/);
+  it('status says that the ledger has halted when a log is lost, until the log has a new origin', async () => {
+    await must('ledger', 'append', 'notes', '--key', 'first');
+    await must('ledger', 'checkpoint', 'notes');
+    for (const table of ['head', 'entry', 'item'])
+      await must('database', 'shell', '-e', `DELETE FROM holdfast_ledger_${table} WHERE log = 'notes'`);
+    const asked = await run('ledger', 'new-origin');
+    assert.deepEqual([asked.code, /receipt 1 is lost/.test(asked.stdout)], [2, true], asked.stderr);
+    const isHalted = async (): Promise<boolean> =>
+      /the log notes was shortened/.test((await run('status')).stdout);
+    await until('status names the log', WITHIN, isHalted);
+    await must('ledger', 'new-origin', '--yes');
+    await until('status no longer names it', WITHIN, async () => !(await isHalted()));
   });
 
   it('restart replaces every instance, and logs --follow switches to the new ones', async () => {
@@ -127,7 +130,7 @@ describe('the commands on a cluster', () => {
       '--context',
       '.',
       '--namespace',
-      space.name,
+      cli.namespace,
     ];
     const logs = folder.start(args, 2 * FOLLOW_MS);
     await until('the old instances are followed', FOLLOW_MS, () =>
@@ -143,20 +146,17 @@ describe('the commands on a cluster', () => {
     assert.equal((await logs.result).code, 0);
   });
 
-  soak(
-    'a release that does not become ready fails with the reason, and rollback restores the spec',
-    async () => {
-      const { code, stderr } = await run('release', `login=${LOGIN}:nope`);
-      assert.equal(code, 1);
-      assert.match(stderr, /login:nope/);
-      await until('it was rolled back', FOLLOW_MS, async () =>
-        (await run('status')).stdout.includes('is active again'),
-      );
-      await must('scale', 'community=3');
-      await must('rollback');
-      assert.equal((await run('diff')).code, 0);
-    },
-  );
+  it('a release that does not become ready fails with the reason, and rollback restores the spec', async () => {
+    const { code, stderr } = await run('release', `login=${LOGIN}:nope`);
+    assert.equal(code, 1);
+    assert.match(stderr, /login:nope/);
+    await until('it was rolled back', FOLLOW_MS, async () =>
+      (await run('status')).stdout.includes('is active again'),
+    );
+    await must('scale', 'community=3');
+    await must('rollback');
+    assert.equal((await run('diff')).code, 0);
+  });
 
   it('a failed migration is reported with its statement, and the next run resumes there', async () => {
     await folder.write('migrations/V7__more.sql', 'INSERT INTO nonsense VALUES (1);\n');
@@ -177,7 +177,7 @@ describe('the commands on a cluster', () => {
     assert.ok(!texts.some((text) => text.includes('nonsense')));
   });
 
-  soak('fields of another manager are overridden only with --force, and then completely', async () => {
+  it('fields of another manager are overridden only with --force, and then completely', async () => {
     const { apiVersion, kind, spec } = await app();
     const { services } = spec as { services: Record<string, object> };
     const foreign = { ...services, login: { ...services['login'], image: `${LOGIN}:2`, stop: '7s' } };
@@ -188,7 +188,10 @@ describe('the commands on a cluster', () => {
       spec: { ...(spec as object), services: foreign },
     };
     const args = ['apply', '--server-side', '--field-manager=other', '--force-conflicts'];
-    await holdfast.cluster.kubectl([...args, '--namespace', space.name, '-f', '-'], JSON.stringify(object));
+    await holdfast.cluster.kubectl(
+      [...args, '--namespace', cli.namespace, '-f', '-'],
+      JSON.stringify(object),
+    );
     const { code, stderr } = await run('deploy', '--no-wait');
     assert.equal(code, 2);
     assert.match(stderr, /other has set services\.login\.image/);
@@ -218,5 +221,22 @@ describe('the commands on a cluster', () => {
     await folder.edit('{ service: login, key: TOKEN_KEY }', '{ generate: 32 }');
     await must('deploy');
     assert.deepEqual(Object.keys(((await app()).spec as { services: object }).services), ['community']);
+  });
+
+  it('without a controller, status says so, and does not list pods that are gone', async () => {
+    const { services } = await json<Status>('status');
+    const [gone = assert.fail('no instance')] = services
+      .flatMap(({ instances }) => instances)
+      .filter(({ state }) => state === 'ready');
+    const uninstall = ['uninstall', 'holdfast', `--namespace=${CONTROLLER_NAMESPACE}`, '--wait'];
+    const { code, output } = await holdfast.helm('helm4', uninstall);
+    assert.equal(code, 0, output);
+    await holdfast.client.remove(RESOURCE_TYPES.Pod, { namespace: cli.namespace, name: gone.id });
+    const { stdout } = await run('status', '--json');
+    const status = JSON.parse(stdout) as Status;
+    assert.notEqual(status.state, 'ready');
+    assert.match(status.waiting.map(({ reason }) => reason).join(), /nothing reconciles this application/);
+    const found = status.services.flatMap(({ instances }) => instances).find(({ id }) => id === gone.id);
+    assert.notEqual(found?.state, 'ready');
   });
 });

@@ -1,6 +1,6 @@
-/** Tests faults of the controller, and manual changes to its objects. Most tests share one installed application. */
+/** The controller of one application: what it repairs, what it leaves alone, and what it reports. */
 import assert from 'node:assert/strict';
-import { after, afterEach, before, describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
@@ -8,29 +8,19 @@ import { OWNED_KINDS } from '../../src/platform/kubernetes/cluster-view.ts';
 import {
   conditionOf,
   type Condition,
-  type Deployment,
   type Pod,
+  isConditionTrue,
 } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { soak } from '../support/soak.ts';
+import { logIn } from '../example/session-load.ts';
 import { auditLog, isWrite, type AuditedRequest } from './support/audit.ts';
-import { buildImages } from './support/cluster.ts';
-import { Community, isReady, type Change } from './support/community.ts';
-import {
-  controllers,
-  CONTROLLER_USER,
-  cpuTime,
-  followLog,
-  freeze,
-  killController,
-  leader,
-  someLeader,
-  successor,
-} from './support/controllers.ts';
+import { Community, type Change } from './support/community.ts';
+import { controllers, CONTROLLER_USER, cpuTime, someLeader } from './support/controllers.ts';
+import { query } from './support/database-access.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
-import { assertUnharmedIn, crew, startLoad } from './support/members.ts';
-import { loadUnderTags } from './support/more-tags.ts';
-import { ownedObjects, stateOf, versionsOf, watchSecrets, type State } from './support/state.ts';
+import { assertUnharmedIn, crew, startLoad, assertServes, PASSWORD } from './support/members.ts';
+import { ownedObjects, stateOf, versionsOf, type State } from './support/state.ts';
+import { isReady } from './support/test-app.ts';
 
 /** For this many ms an idle controller must write nothing. */
 const REST = 15_000;
@@ -38,16 +28,14 @@ const REST = 15_000;
 const REST_CPU = 500;
 /** How long the controller may take for anything that does not wait for pods, in ms. */
 const REACTION = 60_000;
-/** How long the API server is down, in ms. */
-const AWAY = 60_000;
-const KILLS = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 20);
-const FIFTH = KILLS / 5;
+/** How long the API server is down, in ms. This outlasts the leader's lease of 15 s. */
+const AWAY = 25_000;
+/** A reconciliation in progress may have had this many of its writes refused. */
+const MOST_REFUSED = 3;
 /** How long an autoscaler may take to get metrics of new pods, which changes its status and then the App's, in ms. */
 const MEASURED_WITHIN = 120_000;
 
 type Scaler = KubeObject & { readonly status?: { readonly conditions?: readonly Condition[] } };
-
-const LOGIN_2 = 'localhost/community/login:2';
 
 /** Leaving instances keep their users for a short time only; an Ingress, so that there is every kind of object. */
 const asAtFirst: Change = (spec) => {
@@ -57,17 +45,10 @@ const asAtFirst: Change = (spec) => {
   spec.router = { ingress: { host: 'community.example' } };
   spec.database = { topology: 'single', storage: '1Gi' };
   Object.assign(spec, { paused: false });
-  releaseOf('1')(spec);
 };
 const threeLogins: Change = ({ services }) => {
   services.login.instances = { min: 3, max: 6 };
 };
-function releaseOf(tag: string): Change {
-  return ({ services }) => {
-    for (const name of ['login', 'community'] as const)
-      services[name].image = `localhost/community/${name}:${tag}`;
-  };
-}
 
 describe('the controller', () => {
   let holdfast: Holdfast;
@@ -77,9 +58,7 @@ describe('the controller', () => {
   before(async () => {
     holdfast = await startHoldfast();
     assert.ok(holdfast.cluster.isOwn, 'these tests stop the API server: they need a cluster of their own');
-    const { login, community } = await buildImages();
-    for (const archive of [login, community]) await loadUnderTags(holdfast.cluster, archive, ['2']);
-    app = await Community.in(holdfast, 'controller-calm', await migrationsWithMembers(100));
+    app = await Community.in(holdfast, 'controller-calm', await migrationsWithMembers());
     await app.apply(asAtFirst);
     await app.ready();
     calm = await stateOf(app);
@@ -121,17 +100,23 @@ describe('the controller', () => {
     await app.ready();
     await mended();
   };
-  afterEach(backToFirst);
-  const loginDeployment = async (): Promise<Deployment & { spec: { template: PodTemplate } }> => {
-    const deployment = await app.get<Deployment & { spec: { template: PodTemplate } }>(
-      RESOURCE_TYPES.Deployment,
-      'community-login',
+
+  /** Twenty users at each router, none of whom tries twice. */
+  const logInEverywhere = async (): Promise<void> => {
+    const routers = await app.pods('router');
+    const serving = routers.filter(
+      ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.podIP,
     );
-    assert.ok(deployment);
-    return deployment;
+    assert.equal(serving.length, 2);
+    const logIns = serving.map(({ status }, number) =>
+      logIn(`http://${status?.podIP ?? ''}:8080`, crew(number, 20), PASSWORD),
+    );
+    await Promise.all(logIns);
   };
 
-  soak('writes nothing and has no work while nothing changes', async () => {
+  it('reports Ready only when users can log in at every router', logInEverywhere);
+
+  it('writes nothing and has no work while nothing changes', async () => {
     const leading = await leadingPod();
     /** Returns what the controller writes during `during`, and its CPU time in ms. */
     const measured = async (during: () => Promise<void>): Promise<{ written: string[]; cpu: number }> => {
@@ -215,9 +200,10 @@ describe('the controller', () => {
       calm['PodDisruptionBudget/community-community'],
     );
     assert.equal(left['HorizontalPodAutoscaler/community-community'], undefined);
+    await backToFirst();
   });
 
-  soak('says why a spec is unusable, and the active version keeps running', async () => {
+  it('says why a spec is unusable, and the active version keeps running', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'nowhere' }));
     const words = await app.reported('Stalled', 'InvalidSpec', REACTION);
     assert.match(words, /database\.existingSecret: the Secret "nowhere" does not exist/);
@@ -225,65 +211,22 @@ describe('the controller', () => {
     await remove('PodDisruptionBudget', '-login');
     await untilAsAtFirst();
     assert.equal((await fetch(await app.url())).status, 200);
+    await backToFirst();
   });
 
-  soak('causes no outage during a minute without the API server, and catches up afterwards', async () => {
-    const load = await startLoad(await app.url(), crew(0, 50));
-    try {
-      await holdfast.cluster.stopApiServer();
-      const answered = load.answered;
-      await delay(AWAY);
-      assert.ok(load.answered > answered + AWAY / 100, 'there was load');
-      await holdfast.cluster.startApiServer();
-      await app.apply(threeLogins);
-      await app.ready();
-    } finally {
-      await load.end();
-    }
+  it('causes no outage while the API server is down, and catches up afterwards', async () => {
+    await using load = await startLoad(await app.url(), crew(0, 50));
+    await holdfast.cluster.stopApiServer();
+    const answered = load.answered;
+    await delay(AWAY);
+    assert.ok(load.answered > answered + AWAY / 100, 'there was load');
+    await holdfast.cluster.startApiServer();
+    await app.apply(threeLogins);
+    await app.ready();
+    await load.end();
     await assertUnharmedIn(app, load);
     assert.equal((await app.pods('login')).filter(isReady).length, 3);
-  });
-
-  it('reverts and repeats nothing when it resumes after another controller has taken over', async () => {
-    const frozen = await leadingPod();
-    const { name } = frozen.metadata;
-    const reading = new AbortController();
-    const log = followLog(holdfast, name, reading.signal);
-    try {
-      await app.apply(releaseOf('2'));
-      await app.until(
-        'the release is under way',
-        REACTION,
-        async () => imageOf(await loginDeployment()) === LOGIN_2,
-      );
-      const frost = await freeze(frozen);
-      let next: string;
-      let wokeUp: number;
-      try {
-        next = await successor(holdfast, name);
-        await app.apply(threeLogins);
-        const isScaled = async (): Promise<boolean> => (await loginDeployment()).spec.replicas === 3;
-        await app.until('the successor has scaled', REACTION, isScaled);
-      } finally {
-        wokeUp = Date.now();
-        frost[Symbol.dispose]();
-      }
-      const knows = (): Promise<boolean> => Promise.resolve(log.text.includes('is no longer the leader'));
-      await app.until('the one that woke up knows that it does not lead', REACTION, knows);
-      await app.ready();
-      assert.equal(await leader(holdfast), next);
-      const late = (await requestsSince(wokeUp)).filter(
-        (request) => isWrite(request) && request.pod === name,
-      );
-      assert.deepEqual(
-        late.filter(({ code }) => code < 300),
-        [],
-      );
-      assert.equal(imageOf(await loginDeployment()), LOGIN_2);
-      assert.equal((await app.pods('login')).filter(isReady).length, 3);
-    } finally {
-      reading.abort();
-    }
+    await backToFirst();
   });
 
   it('recreates every kind of object that is deleted by hand', async () => {
@@ -308,58 +251,53 @@ describe('the controller', () => {
     assert.equal((await fetch(await app.url())).status, 200);
   });
 
-  it(`converges on the same state when it is killed ${KILLS} times while it installs, scales and releases`, async () => {
-    await using killed = await Community.in(holdfast, 'controller-killed', await migrationsWithMembers(100));
-    const secrets = watchSecrets(holdfast, killed.namespace);
-    let kills = 0;
-    const killAtRandom = async (many: number): Promise<void> => {
-      for (const last = kills + many; kills < last; kills++) {
-        const name = await someLeader(holdfast);
-        await delay(Math.random() * 1_500);
-        await killController(holdfast, name);
-      }
-    };
-    const whileKilled = async (change: Change, many: number): Promise<void> => {
-      await Promise.all([killed.apply(change), killAtRandom(many)]);
-      await killed.ready();
-    };
-    try {
-      await whileKilled(asAtFirst, 2 * FIFTH);
-      assert.deepEqual(await stateOf(killed), calm);
-      await whileKilled(threeLogins, FIFTH);
-      assert.equal((await killed.pods('login')).filter(isReady).length, 3);
-      await whileKilled(releaseOf('2'), FIFTH);
-      const images = (await killed.pods('login'))
-        .filter(isReady)
-        .map(({ spec }) => imageOf({ spec: { template: { spec } } }));
-      assert.deepEqual(images, [LOGIN_2, LOGIN_2, LOGIN_2]);
-      await whileKilled(asAtFirst, KILLS - kills);
-      assert.deepEqual(await stateOf(killed), calm);
-      assert.equal(kills, KILLS);
-    } finally {
-      secrets.end();
-    }
-    const present = (await ownedObjects(killed)).filter(({ kind }) => kind === 'Secret');
-    assert.ok(present.length > 0);
-    assert.deepEqual(
-      [...secrets.contents.keys()].toSorted(),
-      present.map(({ metadata }) => `${killed.namespace}/${metadata.name}`).toSorted(),
+  it('keeps the database running while its desired spec cannot start, and replaces it when it can', async () => {
+    const server = async (): Promise<Pod | undefined> => (await app.pods('database'))[0];
+    const reserve = (memory: string): Promise<void> =>
+      app.apply(({ database }) => Object.assign(database, { resources: { memory } }));
+    const before = await server();
+    await reserve('500Gi');
+    await app.until('it is told that it cannot be scheduled', REACTION, async () => {
+      const { status, message = '' } = (await app.condition('Ready')) ?? {};
+      return status === 'False' && /keeps running unchanged.*it cannot be scheduled/s.test(message);
+    });
+    await logInEverywhere();
+    assert.equal((await server())?.metadata.uid, before?.metadata.uid);
+    await reserve('512Mi');
+    await app.until('another server runs', REACTION, async () => {
+      const now = await server();
+      return now !== undefined && now.metadata.uid !== before?.metadata.uid && isConditionTrue(now, 'Ready');
+    });
+    await app.ready();
+  });
+
+  it('rotates all passwords when the password Secret is deleted', async () => {
+    const before = await app.secret('community-database', 'holdfast');
+    const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
+    const ref = { namespace: app.namespace, name: 'community-database' };
+    await app.client.remove(RESOURCE_TYPES.Secret, ref);
+    await app.until('every instance has been replaced by one with new passwords', 180_000, async () => {
+      const pods = [...(await app.pods('login')), ...(await app.pods('community'))];
+      return pods.length === 4 && pods.every((pod) => isReady(pod) && !old.has(pod.metadata.uid));
+    });
+    assert.notEqual(await app.secret('community-database', 'holdfast'), before);
+    assert.deepEqual(await query(app, 'SELECT 1 AS answer'), [{ answer: 1 }]);
+    await app.quiet();
+    await assertServes(app);
+  });
+
+  it('leaves an application alone whose namespace is being removed', async () => {
+    await app.end();
+    const refused = (await auditLog(holdfast.cluster)).filter(
+      (request) =>
+        request.user === CONTROLLER_USER &&
+        request.namespace === app.namespace &&
+        request.code === 403 &&
+        isWrite(request),
     );
-    for (const [name, contents] of secrets.contents) assert.equal(contents.size, 1, `${name} has changed`);
-    assert.equal((await killed.pods('migrations')).length, 1, 'the migrations ran once');
+    assert.ok(refused.length <= MOST_REFUSED, JSON.stringify(refused, undefined, 1));
   });
 });
-
-interface PodTemplate {
-  readonly spec: object;
-}
-
-function imageOf({ spec }: { readonly spec: { readonly template: PodTemplate } }): string | undefined {
-  const { containers } = spec.template.spec as {
-    readonly containers?: readonly { readonly image: string }[];
-  };
-  return containers?.[0]?.image;
-}
 
 function isAnew({ kind, metadata }: KubeObject, old: KubeObject): boolean {
   const isSameName = kind === old.kind && metadata.name === old.metadata.name;

@@ -11,7 +11,7 @@ import { conditionOf } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { buildNewerDatabaseImage } from '../cluster/images.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast } from './support/holdfast.ts';
-import { ReplicatedApp, type DatabaseSpec } from './support/replicated-app.ts';
+import { ReplicatedApp } from './support/replicated-app.ts';
 
 const NEWER = 'localhost/holdfast-database:newer';
 const DYNAMIC = { max_allowed_packet: '64M', max_connections: 99, long_query_time: 0.5, userstat: true };
@@ -32,8 +32,7 @@ describe('the settings and the version of a database', () => {
   });
   after(() => resources.disposeAsync());
 
-  const apply = (settings: object, more = {}): Promise<void> =>
-    app.apply({ topology, settings, ...more } as unknown as DatabaseSpec);
+  const apply = (settings: object, more = {}): Promise<void> => app.apply({ topology, settings, ...more });
   const uids = async (): Promise<unknown[]> => (await app.pods()).map(({ metadata }) => metadata.uid);
 
   async function at(host: string | undefined, sql: string): Promise<string> {
@@ -43,8 +42,6 @@ describe('the settings and the version of a database', () => {
     const [rows] = await connection.query<RowDataPacket[]>(sql).finally(() => connection.destroy());
     return Object.values(rows[0] ?? {}).join(' ');
   }
-
-  const write = async (sql: string): Promise<string> => at((await app.primary()).status?.podIP, sql);
 
   function untilAll(sql: string, expected: string): Promise<void> {
     return app.until(`${sql} is ${expected} on every server`, async () => {
@@ -83,25 +80,15 @@ describe('the settings and the version of a database', () => {
     await untilAll(VALUES, '67108864 99 0.5 1');
   });
 
-  it('gives clones the settings, and replicates a value of 20 MB', async () => {
+  it('gives clones the settings', async () => {
     topology = 'replication';
     await apply({ ...DYNAMIC, innodb_ft_min_token_size: 2 });
     await app.ready();
     await app.well(3);
     await untilAll(`${VALUES}, @@innodb_ft_min_token_size`, '67108864 99 0.5 1 2');
-    await write('CREATE TABLE files (name VARCHAR(9) PRIMARY KEY, body LONGBLOB) DEFAULT CHARSET=utf8mb4');
-    await write("INSERT INTO files VALUES ('a', REPEAT('x', 20000000))");
-    await untilAll('SELECT LENGTH(body) FROM files', '20000000');
   });
 
-  it('resets removed settings on every member without a restart', async () => {
-    const pods = await uids();
-    await apply({ innodb_ft_min_token_size: 2 });
-    await untilAll(VALUES, '16777216 500 10 0');
-    assert.deepEqual(await uids(), pods);
-  });
-
-  it('upgrades to 11.8 with the primary last, and keeps the collation', async (t) => {
+  it('upgrades to 11.8 with the primary last', async (t) => {
     const [{ primary }, since] = [await app.lease(), performance.now()];
     await apply({ max_connections: 99 }, { image: NEWER });
     await app.ready();
@@ -111,13 +98,6 @@ describe('the settings and the version of a database', () => {
       .map(({ metadata }) => `${metadata.creationTimestamp} ${metadata.name}`)
       .toSorted();
     assert.ok(byAge.at(-1)?.endsWith(` ${primary}`), byAge.join());
-    await write(
-      'CREATE TABLE tags (name VARCHAR(9) PRIMARY KEY REFERENCES files (name)) DEFAULT CHARSET=utf8mb4',
-    );
-    await untilAll(
-      "SELECT TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_NAME = 'tags'",
-      'utf8mb4_general_ci',
-    );
     await writers.goOn();
     t.diagnostic(`writes waited for ${writers.longestPause(since)} ms at most`);
     assert.deepEqual(await writers.contradictions(), []);

@@ -1,6 +1,9 @@
 /** Tests `capacity` and `drill` on a cluster that behaves like a cloud's: their reports and their refusals. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { before, beforeEach, describe, it, type TestContext } from 'node:test';
+import { primaryOf } from '../../src/platform/history/status-changes.ts';
 import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-command.ts';
 import { drilledApp, RATE, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
@@ -111,15 +114,18 @@ describe('capacity and drill on a cluster', () => {
     it('drill lose-disk loses nothing', async (t) => {
       assert.deepEqual(Object.keys(await losesNothing(t, 'lose-disk')), ['lose-disk']);
     });
-    it('drill freeze-primary outlasts a failover timeout of 10 s', async (t) => {
-      await shop.app.apply(({ database }) => (database['failoverTimeout'] = '10s'));
-      await until('each server has the new timeout', VERB_TIMEOUT, async () => {
-        const servers = await shop.app.pods('database');
-        return servers.filter((pod) => JSON.stringify(pod).includes('"10000ms"')).length === 3;
-      });
-      await shop.app.quiet();
-      await untilFast();
-      assert.deepEqual(await losesNothing(t, 'freeze-primary'), { 'freeze-primary': 'is the primary' });
+    it('capacity watches the primary, and names a slow statement without its values', async () => {
+      const { database } = await shop.app.state();
+      if (primaryOf(database) === 'community-database-0')
+        assert.equal((await run('database', 'switchover')).code, 0);
+      const trigger = "CREATE TRIGGER slow BEFORE INSERT ON transfers FOR EACH ROW DO SLEEP(0.25), 'hunter'";
+      await shop.folder.must(...onCluster(['database', 'shell', '-e', trigger]));
+      const scenario = await readFile(join(shop.folder.path, 'capacity.yaml'), 'utf8');
+      await shop.folder.write('capacity.yaml', scenario.replace('weight: 10\n', 'weight: 10000\n'));
+      const { code, stdout, stderr } = await run('capacity', '--for', '10s', '--json');
+      assert.equal(code, 0, stdout + stderr);
+      assert.match(stdout, /"sentence":"A MariaDB with 2 replicas serves.*"statement":"DO SLEEP/);
+      assert.doesNotMatch(stdout, /hunter/);
     });
   });
 

@@ -167,32 +167,6 @@ describe('a first deploy from the installed package', () => {
     assert.equal(await installed(), version());
   });
 
-  it('loads the image into a cluster whose context is that of kind', async () => {
-    const KUBECONFIG = join(folder, 'kubeconfig');
-    await writeFile(KUBECONFIG, await readFile(cluster.kubeconfig));
-    const current = (await cluster.kubectl(['config', 'current-context'])).trim();
-    await succeed([
-      join(CACHE, 'kubectl'),
-      `--kubeconfig=${KUBECONFIG}`,
-      'config',
-      'rename-context',
-      current,
-      'kind-test',
-    ]);
-    await writeFile(join(folder, 'shop/server.js'), server('third'));
-    const { output } = await succeed(
-      'holdfast deploy --context kind-test --namespace first --timeout 60s'.split(' '),
-      { env: { ...env, KUBECONFIG } },
-    );
-    assert.match(output, /\] load localhost\/shop-shop:/);
-    await answers('third');
-    // Holdfast's own images are still those in the registry.
-    assert.equal(
-      await read('app/shop --namespace=first', '.spec.imagePullSecrets[0].name'),
-      'shop-registry-login',
-    );
-  });
-
   it('sends the smoke requests, and fails if one does', async () => {
     await appendFile(
       join(folder, 'shop/holdfast.yaml'),

@@ -2,15 +2,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { version } from '../../src/base/own-build.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { buildImages } from './support/cluster.ts';
-import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { loadWithFile } from './support/more-tags.ts';
 import { onCluster } from './support/shop-folder.ts';
+import { TestApp } from './support/test-app.ts';
 
 /** A timeout for a busy machine, in ms. */
 const READY_WITHIN = 240_000;
@@ -44,9 +42,8 @@ if (process.argv[2] === 'migrate') {
 
 const IMAGE = 'localhost/community/login:framework';
 
-function spec(run: string, limit: object): object {
+function spec(run: string, limit: object = {}): object {
   return {
-    name: NAME,
     services: {
       web: { image: IMAGE, health: { ready: '/ready' } },
       mail: { image: IMAGE, port: 'none', instances: { min: 2 }, stop: '5s' },
@@ -60,44 +57,26 @@ function spec(run: string, limit: object): object {
 describe('a framework application on a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
-  let space: TestNamespace;
+  let app: TestApp;
   before(async () => {
     holdfast = resources.use(await startHoldfast());
     const file = { path: 'app/examples/community/login/main.ts', text: PROGRAM };
     await loadWithFile(holdfast.cluster, (await buildImages()).login, 'framework', file);
-    space = resources.use(await holdfast.namespace('framework'));
+    app = resources.use(new TestApp(holdfast, await holdfast.namespace('framework'), NAME));
   });
   after(() => resources.disposeAsync());
 
-  const apply = async (run: string, limit: object = {}): Promise<void> => {
-    const metadata = { namespace: space.name, name: NAME };
-    await holdfast.client.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata,
-      spec: spec(run, limit),
-    } as KubeObject);
-  };
-  const when = async (what: string, holds: (status: Status) => boolean): Promise<Status> => {
-    let last: Status | undefined;
-    await until(what, READY_WITHIN, async () => {
-      const ref = { namespace: space.name, name: NAME };
-      const app = await holdfast.client.get<AppObject>(RESOURCE_TYPES.App, ref);
-      last = app?.status as Status | undefined;
-      return last !== undefined && holds(last);
+  const answer = async (): Promise<string> => (await fetch(await app.url())).text();
+  const migrationsReport = (pattern: RegExp): Promise<void> =>
+    app.until(`the migrations are held: ${String(pattern)}`, READY_WITHIN, async () => {
+      const { migrations } = await app.state();
+      return migrations?.state === 'held' && pattern.test(migrations.problem ?? '');
     });
-    return last ?? assert.fail('no status');
-  };
-  const answer = async (): Promise<string> => {
-    type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
-    const ref = { namespace: space.name, name: `${NAME}-router` };
-    const { spec } = (await holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref)) ?? assert.fail();
-    return (await fetch(`http://${spec.clusterIP}/`)).text();
-  };
 
   it('is migrated by its command before it starts, and its workers run', async () => {
-    await apply('node login/main.ts migrate');
-    const { services } = await when('it is ready', ({ state }) => state === 'ready');
+    await app.applySpec(spec('node login/main.ts migrate'));
+    await app.ready();
+    const { services = [] } = await app.state();
     const workers = services.find(({ name }) => name === 'mail')?.instances ?? [];
     assert.deepEqual(
       workers.map(({ state, address }) => [state, address]),
@@ -113,9 +92,8 @@ describe('a framework application on a cluster', () => {
   });
 
   it("keeps running unchanged when the command fails, and reports the command's output", async () => {
-    await apply('echo no such column >&2; exit 3');
-    const status = await when('it is held', ({ migrations }) => migrations.state === 'held');
-    assert.match(status.migrations.problem ?? '', /no such column/);
+    await app.applySpec(spec('echo no such column >&2; exit 3'));
+    await migrationsReport(/no such column/);
     assert.match(await answer(), /mail/);
   });
 
@@ -123,26 +101,20 @@ describe('a framework application on a cluster', () => {
     await using folder = await AppFolder.create(`name: ${NAME}\nservices: { web: { image: '${IMAGE}' } }\n`, {
       env: { KUBECONFIG: holdfast.cluster.kubeconfig },
     });
-    await apply('echo all migrated; exec sleep 3600', { timeout: '30s' });
+    await app.applySpec(spec('echo all migrated; exec sleep 3600', { timeout: '30s' }));
     await until('status shows it', READY_WITHIN, async () => {
-      const { stdout } = await onCluster(folder, space.name, ['status']);
+      const { stdout } = await onCluster(folder, app.namespace, ['status']);
       return /running since .*kubectl delete job[^]*last lines of migrations\s+all migrated/.test(stdout);
     });
-    await when('it has timed out', ({ migrations }) => /migrations\.timeout/.test(migrations.problem ?? ''));
+    await migrationsReport(/migrations\.timeout/);
     assert.match(await answer(), /mail/);
 
-    const { stdout } = await onCluster(folder, space.name, ['doctor']);
+    const { stdout } = await onCluster(folder, app.namespace, ['doctor']);
     const same = ['CLI', 'controller', 'chart holdfast'].map((part) => `${part} ${version()}`);
     assert.match(stdout, new RegExp(`✔ versions +${same.join(', ')}`));
-    const metadata = { namespace: space.name, name: NAME, labels: { 'helm.sh/chart': 'app-0.1.0' } };
-    await holdfast.client.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata,
-      spec: spec('true', {}),
-    } as KubeObject);
+    await app.applySpec(spec('true'), { labels: { 'helm.sh/chart': 'app-0.1.0' } });
     assert.match(
-      (await onCluster(folder, space.name, ['status'])).stderr,
+      (await onCluster(folder, app.namespace, ['status'])).stderr,
       /differ: .*chart app 0\.1\.0 or 0\.2\.0/,
     );
   });

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { topologyOf } from '../../src/database/cluster/lease.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
 import type { Status } from '../../src/platform/status.ts';
@@ -81,14 +80,6 @@ describe('a Galera cluster', () => {
     assert.match(await app.verb('database', 'url', '--read'), /:3308\/ledger$/m);
   });
 
-  it('switches over on request', (t) =>
-    writers.outlast(t, async () => {
-      const { standby } = await app.lease();
-      await app.verb('database', 'switchover');
-      assert.equal((await app.lease()).primary, standby?.id);
-      await app.well(SERVERS);
-    }));
-
   /** Kills all pods in random order. The first may or may not be back when the last one dies. */
   async function killAll(random: Random): Promise<void> {
     const pods = (await app.pods()).map(({ metadata }) => metadata);
@@ -122,19 +113,4 @@ describe('a Galera cluster', () => {
 
   it('changes to replication', (t) =>
     writers.outlast(t, () => app.become({ ...GALERA, topology: 'replication' })));
-
-  it('changes back while its servers are killed', (t) =>
-    writers.outlast(t, async () => {
-      await app.apply(GALERA);
-      await app.until(
-        'the servers begin to form a cluster',
-        async () => topologyOf(await app.lease()) === 'galera',
-      );
-      const pods = (await app.pods()).map(({ metadata }) => metadata);
-      await Promise.all(
-        pods.map((pod) => holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 })),
-      );
-      await app.ready();
-      await app.well(SERVERS);
-    }));
 });

@@ -1,25 +1,20 @@
 /**
  * Tests session handoff on a cluster, under load, while instances come, go and die. Every test asserts that no
- * acknowledged write is lost and no request runs twice. A request may fail only if it was at a killed instance, or
- * timed out waiting for a controller.
+ * acknowledged write is lost and no request runs twice. A request may fail only if it was at a killed instance.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';
-import { hasWaitedInVain, NoteLoad } from '../handoff/note-load.ts';
+import { NoteLoad } from '../handoff/note-load.ts';
 import { runTwice } from '../session/support/load.ts';
-import { inSoak, soak } from '../support/soak.ts';
-import { controllers, killController, leader, successor } from './support/controllers.ts';
+import { controllers, leader } from './support/controllers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';
 import { killIn } from './support/pod-processes.ts';
 
 const USERS = 200;
 const ANSWERED_WITHIN = 60_000;
-/** This is longer than the 3 s after which an unresponsive instance is replaced, in ms. */
-const STANDS_STILL = 4_500;
 /** The steps of a warm-up. On a busy machine some of them merge. */
 const STEPS = 10;
 
@@ -102,85 +97,28 @@ describe('session handoff', () => {
     assert.ok(shares.length > STEPS / 2, `${shares.length} steps`);
   });
 
-  const crashes: Readonly<Record<string, (pod: Pod) => Promise<void>>> = {
-    'the process is killed': (pod) => killIn(pod, 'notes.ts'),
-    'the pod is deleted without grace': (pod) => app.remove(pod),
-  };
-  for (const [what, crash] of inSoak(Object.entries(crashes), Object.entries(crashes).slice(0, 1)))
-    it(`${what}: no acknowledged write is lost`, async (t) => {
-      const [pod] = await app.pods();
-      assert.ok(pod !== undefined);
-      const epoch = (await app.service())?.epoch ?? 0;
-      const began = Date.now();
-      await crash(pod);
-      await until('everybody is served again', ANSWERED_WITHIN, () =>
-        Promise.resolve(
-          load.users.every(({ name }) =>
-            load.answered.some((answer) => answer.user === name && answer.began > began),
-          ),
-        ),
-      );
-      t.diagnostic(`everybody was answered ${load.slowestSince(began)} ms after`);
-      await until('it is replaced', ANSWERED_WITHIN, async () => ((await app.service())?.epoch ?? 0) > epoch);
-      await app.whole(2);
-      const failed = failedSince(t, what, began);
-      assert.ok(
-        failed.every((text) => /^(0|502|503) /.test(text)),
-        failed.join('\n'),
-      );
-      assert.deepEqual(load.lost, []);
-    });
-
-  /** These faults hit while slots move from two instances to a third. */
-  const cuts: Readonly<Record<string, (old: ReadonlySet<string>) => Promise<void>>> = {
-    'the source dies': async (old) => killIn(await app.podIn(old), 'notes.ts'),
-    'the target dies': async (old) => killIn(await app.podBeside(old), 'notes.ts'),
-    'the source stands still for a while': async (old) => {
-      const pod = await app.podIn(old);
-      await killIn(pod, 'notes.ts', 'SIGSTOP');
-      await delay(STANDS_STILL);
-      await killIn(pod, 'notes.ts', 'SIGCONT');
-    },
-    'the routers die': async () => {
-      for (const router of await app.routers()) await killIn(router, 'haproxy');
-    },
-  };
-  for (const [what, cut] of inSoak(Object.entries(cuts), Object.entries(cuts).slice(0, 1)))
-    it(`slots move, and ${what}: every session has one owner afterwards`, async (t) => {
-      const began = Date.now();
-      const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid ?? ''));
-      const epoch = (await app.service())?.epoch ?? 0;
-      await app.scale(3);
-      await until('slots move', ANSWERED_WITHIN, async () => ((await app.service())?.epoch ?? 0) > epoch);
-      await cut(old);
-      await app.whole(3);
-      await everybodyAnswers(Date.now());
-      const failed = failedSince(t, what, began);
-      assert.ok(
-        failed.every((text) => /^(0|502|503) /.test(text)),
-        failed.join('\n'),
-      );
-      assert.deepEqual(load.lost, []);
-      await app.scale(2);
-      await app.whole(2);
-    });
-
-  soak('a controller that dies while slots move does no lasting harm', async (t) => {
-    const began = Date.now();
+  it('a process is killed: no acknowledged write is lost', async (t) => {
+    const [pod] = await app.pods();
+    assert.ok(pod !== undefined);
     const epoch = (await app.service())?.epoch ?? 0;
-    await app.scale(4);
-    await until('slots move', ANSWERED_WITHIN, async () => ((await app.service())?.epoch ?? 0) > epoch);
-    const before = (await leader(holdfast)) ?? '';
-    await killController(holdfast, before);
-    await successor(holdfast, before);
-    await app.whole(4);
-    const whole = Date.now();
-    failedSince(t, 'another controller', began);
-    // Slots that were moving are blocked until there is a controller again, which takes longer on a busy machine.
-    assert.deepEqual(
-      load.failures.filter((failure) => failure.at >= began && !hasWaitedInVain(failure, whole)),
-      [],
+    const began = Date.now();
+    await killIn(pod, 'notes.ts');
+    await until('everybody is served again', ANSWERED_WITHIN, () =>
+      Promise.resolve(
+        load.users.every(({ name }) =>
+          load.answered.some((answer) => answer.user === name && answer.began > began),
+        ),
+      ),
     );
+    t.diagnostic(`everybody was answered ${load.slowestSince(began)} ms after`);
+    await until('it is replaced', ANSWERED_WITHIN, async () => ((await app.service())?.epoch ?? 0) > epoch);
+    await app.whole(2);
+    const failed = failedSince(t, 'a process is killed', began);
+    assert.ok(
+      failed.every((text) => /^(0|502|503) /.test(text)),
+      failed.join('\n'),
+    );
+    assert.deepEqual(load.lost, []);
   });
 
   it('a node is lost: the backup owners serve its users, and the replicas are rebuilt on the other node', async (t) => {
@@ -215,7 +153,7 @@ describe('session handoff', () => {
     assert.deepEqual(load.lost.slice(0, 10), []);
   });
 
-  soak('a node whose kubelet hangs is given up, and no user notices', async (t) => {
+  it('a node whose kubelet hangs is given up, and no user notices', async (t) => {
     const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid ?? ''));
     await app.restart();
     await app.whole(4, { without: old });

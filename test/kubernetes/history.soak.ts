@@ -9,7 +9,7 @@ import { startDashboard } from '../dashboard/running-example.ts';
 import { openPage } from '../example/browser.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
-import { BY_HEADER, NOTES, says, smallApp } from './support/small-app.ts';
+import { BY_HEADER, NOTES, smallApp } from './support/small-app.ts';
 
 const WITHIN = 90_000;
 
@@ -43,7 +43,7 @@ test('traffic, an access log line, a scaling and a failover appear, also in the 
 
   await client.scale({ login: 2 });
   await appears('scaling');
-  await says(app, 'DatabaseRedundant', 'True');
+  await app.says('DatabaseRedundant', 'True');
   const name = primaryOf((await client.status())?.database) ?? assert.fail('there is no primary');
   await holdfast.client.remove(
     RESOURCE_TYPES.Pod,
@@ -69,7 +69,7 @@ test('traffic, an access log line, a scaling and a failover appear, also in the 
     ['release application', 'scaling login', 'failover database'],
   );
 
-  await says(app, 'DatabaseRedundant', 'True');
+  await app.says('DatabaseRedundant', 'True');
   const where = ['--context', '.', '--namespace', app.namespace];
 
   await t.test('every component has metrics', async () => {

@@ -11,7 +11,7 @@ import { ask } from '../routing/load.ts';
 import { makeCertificate, shownCertificate } from '../support/certificates.ts';
 import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
-import { NOTES, says, smallApp } from './support/small-app.ts';
+import { NOTES, smallApp } from './support/small-app.ts';
 
 const REACTION = 60_000;
 const NAME = 'community-router';
@@ -39,10 +39,6 @@ describe('host routes on a cluster', () => {
     holdfast = await startHoldfast({ nodes: 1 });
     await holdfast.cluster.kubectl(['delete', CRD, '--ignore-not-found']);
     app = await smallApp(holdfast, 'host-routes', FILE);
-    for (const [name, names] of Object.entries({ first: 'DNS:first.example', second: 'DNS:blog.example' })) {
-      const { certificate, key } = await makeCertificate(name, { names });
-      await app.create('v1', 'Secret', name, { stringData: { 'tls.crt': certificate, 'tls.key': key } });
-    }
   });
   after(async () => {
     await holdfast?.cluster.kubectl(['delete', CRD, '--ignore-not-found']);
@@ -56,9 +52,14 @@ describe('host routes on a cluster', () => {
       return pattern.test(String(problem)) === isSo;
     });
 
-  it('says that the Gateway API is missing, and continues once it is installed', async () => {
-    await says(app, 'Ready', 'False', /router\.gateway: the cluster has no HTTPRoute/);
+  it('says that the Gateway API and a certificate are missing, and continues once they are there', async () => {
+    await app.says('Ready', 'False', /router\.gateway: the cluster has no HTTPRoute/);
     await holdfast.cluster.kubectl(['apply', '--server-side', '-f', await cachedProgram('httproutes.yaml')]);
+    await app.says('Ready', 'False', /router\.tls: the Secret "first" does not exist/);
+    for (const [name, names] of Object.entries({ first: 'DNS:first.example', second: 'DNS:blog.example' })) {
+      const { certificate, key } = await makeCertificate(name, { names });
+      await app.create('v1', 'Secret', name, { stringData: { 'tls.crt': certificate, 'tls.key': key } });
+    }
     await app.ready();
     assert.deepEqual(valueAt(await route(), 'spec', 'hostnames'), [
       'blog.example',
@@ -82,6 +83,31 @@ describe('host routes on a cluster', () => {
     );
     assert.equal(await shownCertificate(address, 8443), 'first');
     assert.equal(await shownCertificate(address, 8443, 'blog.example'), 'second');
+  });
+
+  it('serves a renewed certificate at port 443 of its Service, from the same pod', async () => {
+    const [pod] = await app.pods('router');
+    const { certificate, key } = await makeCertificate('renewed');
+    const ref = { namespace: app.namespace, name: 'first' };
+    await app.client.mergePatch(RESOURCE_TYPES.Secret, ref, {
+      stringData: { 'tls.crt': certificate, 'tls.key': key },
+    });
+    const { hostname } = new URL(await app.url());
+    await app.until(
+      'it is shown',
+      REACTION,
+      async () => (await shownCertificate(hostname, 443)) === 'renewed',
+    );
+    assert.equal((await app.readyPod('router')).metadata.uid, pod?.metadata.uid);
+  });
+
+  it('lets routers read these Secrets and no other', async () => {
+    const who = `--as=system:serviceaccount:${app.namespace}:${NAME}`;
+    const may = async (...args: string[]): Promise<boolean> =>
+      (await app.kubectl('auth', 'can-i', ...args, who).catch(() => 'no')).startsWith('yes');
+    assert.ok(await may('watch', 'secrets/first'));
+    assert.ok(!(await may('list', 'secrets')));
+    assert.ok(!(await may('get', 'secrets/community-internal')));
   });
 
   it('reports a certificate that cert-manager has not issued', async () => {
@@ -120,8 +146,7 @@ describe('host routes on a cluster', () => {
 
   it('deletes the HTTPRoute when the file no longer has a gateway', async () => {
     const { gateway: _, ...router } = FILE.router;
-    const without = { migrations: undefined, ledger: undefined, database: undefined, smoke: undefined };
-    await app.apply((spec) => Object.assign(spec, without, FILE, { router }));
+    await app.apply((spec) => Object.assign(spec, { router }));
     await app.until('it is gone', REACTION, async () => (await route()) === undefined);
   });
 });

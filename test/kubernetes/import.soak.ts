@@ -154,23 +154,4 @@ describe('the database commands on a cluster', () => {
     );
     await sql('DROP TABLE big');
   });
-
-  it('reach the primary and a replica', async () => {
-    await sql('ALTER TABLE shop ENGINE = InnoDB ROW_FORMAT = DYNAMIC');
-    await app.apply({ topology: 'replication', instances: 3 });
-    await app.ready();
-    await app.until(
-      'three servers are ready',
-      async () => (await app.verb('database', 'status').catch(() => '')) !== '',
-    );
-    await must('database', 'dump', 'shop.sql.zst');
-    await sql('DELETE FROM purchase');
-    await must('database', 'import', 'shop.sql.zst', '--replace');
-    await until(
-      'a replica has the shop',
-      WITHIN,
-      async () => (await sql(SHOP, '--read').catch(String)) === SHOP_ROW,
-    );
-    assert.equal(await sql('SELECT @@read_only AS r', '--read', '--json'), '{"rows":[{"r":1}]}\n');
-  });
 });

@@ -1,16 +1,15 @@
 /** Runs scheduled jobs on a cluster, with Kubernetes' own CronJob controller. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { JobStatus } from '../../src/platform/job-status.ts';
 import type { CronJob } from '../../src/platform/kubernetes/jobs/cron-jobs.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder, type Result } from '../support/app-folder.ts';
-import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
+import { startHoldfast } from './support/holdfast.ts';
 import { onCluster } from './support/shop-folder.ts';
 import { NOTES } from './support/small-app.ts';
+import { TestApp } from './support/test-app.ts';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 120_000;
@@ -30,12 +29,11 @@ const JOBS = {
 
 describe('scheduled jobs on a cluster', () => {
   const resources = new AsyncDisposableStack();
-  let holdfast: Holdfast;
-  let space: TestNamespace;
+  let app: TestApp;
   let folder: AppFolder;
   before(async () => {
-    holdfast = resources.use(await startHoldfast({ nodes: 1 }));
-    space = resources.use(await holdfast.namespace('jobs'));
+    const holdfast = resources.use(await startHoldfast({ nodes: 1 }));
+    app = resources.use(new TestApp(holdfast, await holdfast.namespace('jobs'), NAME));
     const env = { KUBECONFIG: holdfast.cluster.kubeconfig };
     folder = resources.use(await AppFolder.create(`name: ${NAME}\nservices: { web: { image: a } }`, { env }));
     await apply(JOBS);
@@ -45,34 +43,15 @@ describe('scheduled jobs on a cluster', () => {
 
   const apply = async (jobs: object, annotations: object = {}): Promise<void> => {
     const web = { ...NOTES, instances: { min: 1 }, env: { GREETING: { value: 'hello' } } };
-    const spec = { name: NAME, services: { web }, router: { instances: 1 }, jobs };
-    const metadata = { namespace: space.name, name: NAME, annotations };
-    await holdfast.client.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata,
-      spec,
-    } as KubeObject);
+    await app.applySpec({ services: { web }, router: { instances: 1 }, jobs }, { annotations });
   };
-  const command = (...args: readonly string[]): Promise<Result> => onCluster(folder, space.name, args);
-  const kubectl = (...args: readonly string[]): Promise<string> =>
-    holdfast.cluster.kubectl([...args, '--namespace', space.name]);
+  const command = (...args: readonly string[]): Promise<Result> => onCluster(folder, app.namespace, args);
   const cronJobs = async (): Promise<readonly CronJob[]> =>
-    (await holdfast.client.list<CronJob>(RESOURCE_TYPES.CronJob, { namespace: space.name })).items;
-  const jobWhen = async (name: string, isSo: (job: JobStatus) => boolean): Promise<void> => {
-    let app: AppObject | undefined;
-    await until(`${name}: ${String(isSo)}`, WITHIN, async () => {
-      app = await holdfast.client.get<AppObject>(RESOURCE_TYPES.App, { namespace: space.name, name: NAME });
-      return (
-        (app?.status as Partial<Status> | undefined)?.jobs?.some((job) => job.name === name && isSo(job)) ===
-        true
-      );
-    }).catch(async (cause: unknown) => {
-      throw new Error(`${JSON.stringify(app?.status)}\n${await kubectl('get', 'cronjobs,jobs,pods')}`, {
-        cause,
-      });
-    });
-  };
+    (await app.client.list<CronJob>(RESOURCE_TYPES.CronJob, { namespace: app.namespace })).items;
+  const jobWhen = (name: string, isSo: (job: JobStatus) => boolean): Promise<void> =>
+    app.until(`${name}: ${String(isSo)}`, WITHIN, async () =>
+      ((await app.state()).jobs ?? []).some((job) => job.name === name && isSo(job)),
+    );
 
   it('runs a job by hand, with its output and its verdict', async () => {
     const { code, stdout, stderr } = await command('job', 'run', LONG);
@@ -100,7 +79,7 @@ describe('scheduled jobs on a cluster', () => {
     assert.match((await command('status')).stdout, /the last run failed \(exit code 3\)/);
     assert.match((await command('logs', 'tick')).stdout, /hello there/);
     assert.match(
-      await kubectl('get', 'events', '--field-selector=reason=JobFailed'),
+      await app.kubectl('get', 'events', '--field-selector=reason=JobFailed'),
       /tick failed \(exit code 3\)/,
     );
   });

@@ -1,17 +1,16 @@
-/** Migrations on a cluster: by a Job, exactly once whatever ends its pod, while old instances serve. */
+/** Migrations on a cluster: by a Job, exactly once whatever ends its pod. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { AppObject, Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { PaymentLoad } from '../example/payment-load.ts';
 import { logIn, SessionLoad } from '../example/session-load.ts';
 import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../example/version-before.ts';
-import { soak, soakGroup } from '../support/soak.ts';
 import { buildImages } from './support/cluster.ts';
-import { Community, exampleMigrations, isReady, READY_WITHIN, type Files } from './support/community.ts';
+import { Community, exampleMigrations, type Files, type Change } from './support/community.ts';
 import { connect, query } from './support/database-access.ts';
-import { migrationsWithMembers, startExample, twoOfEach, type Example } from './support/example.ts';
-import type { Holdfast } from './support/holdfast.ts';
+import { twoOfEach } from './support/example.ts';
+import { type Holdfast, startHoldfast } from './support/holdfast.ts';
 import {
   assertUnharmedIn,
   crew,
@@ -23,32 +22,48 @@ import {
 } from './support/members.ts';
 import { loadWithFile } from './support/more-tags.ts';
 import { killIn } from './support/pod-processes.ts';
-import { PodHistory } from './support/pod-history.ts';
-import { onCluster, shopFolder } from './support/shop-folder.ts';
+import { isReady, READY_WITHIN } from './support/test-app.ts';
 
 /** The statement goes on for this many seconds after the test has released its lock. */
 const SLOW = 8;
 const markBy = (mark: string, lock: string): string =>
   `UPDATE members SET name = CONCAT(name, '${mark}') WHERE id = 1 AND GET_LOCK('${lock}', 600) = 1 AND SLEEP(${SLOW}) = 0;\n`;
 
+const INDEX_FILE = 'V3.2__index.sql';
+const indexesBy = (columns: string): string =>
+  `-- for the list\nCREATE INDEX members_name ON members (name);\nCREATE INDEX members_by ON members (${columns});\n`;
+
+function withCode(tag: string): Change {
+  return ({ services }) => (services.community.image = `localhost/community/community:${tag}`);
+}
+
 describe('migrations on a cluster', () => {
-  let example: Example;
+  const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: Community;
-  /** What there is before any test. */
-  let base: Files;
   /** What has been asked for so far. */
   let files: Files;
 
+  // The application begins as it was before its last release, which renames a column.
   before(async () => {
-    // The tests count instances, which an autoscaler would add and remove on a busy machine.
-    example = await startExample('migrations', ({ services }) => {
-      services.community.instances = { min: 2, max: 2 };
+    holdfast = resources.use(await startHoldfast());
+    const file = { path: `app/examples/community/${CHANGED_CODE}`, text: (await codeOfBoth()).before };
+    await loadWithFile(holdfast.cluster, (await buildImages()).community, 'before', file);
+    const earlier = Object.entries(await exampleMigrations()).filter(
+      ([name]) => !RELEASE_FILES.some((later) => later === name),
+    );
+    files = {
+      ...Object.fromEntries(earlier),
+      [`${BETWEEN}__more.sql`]: membersSql(40),
+      [INDEX_FILE]: indexesBy('nmae'),
+    };
+    app = resources.use(await Community.in(holdfast, 'migrations', files));
+    await app.apply((spec) => {
+      twoOfEach(spec);
+      withCode('before')(spec);
     });
-    ({ holdfast, app } = example);
-    files = base = await migrationsWithMembers();
   });
-  after(() => example?.[Symbol.asyncDispose]());
+  after(() => resources.disposeAsync());
 
   /** Adds files and asks for the set that they make. */
   const add = async (name: string, more: Record<string, string>): Promise<void> => {
@@ -88,140 +103,110 @@ describe('migrations on a cluster', () => {
       await holder.end();
     }
   };
-  const outputOf = (app: Community, pod: string, container: string): Promise<string> =>
-    holdfast.cluster.kubectl(['logs', '--namespace', app.namespace, pod, '--container', container]);
 
-  it('blocks a release when one fails, while old instances serve', async () => {
-    const load = await startLoad(await app.url(), crew(0, 50));
-    using history = await PodHistory.watch(app);
-    try {
-      files = {
-        ...files,
-        'V8__places.sql': 'CREATE TABLE places (id INT PRIMARY KEY);\n\nINSERT INTO plces VALUES (1);\n',
-      };
-      await app.migrateBy('failing', files);
-      await app.apply(({ services }) => (services.community.env['RELEASE'] = { value: '2' }));
-      const message = await app.reported('Stalled', 'MigrationFailed');
-      assert.match(message, /V8__places\.sql:3: .*plces/);
-      assert.match(message, /INSERT INTO plces VALUES \(1\)/);
-      assert.deepEqual(
-        history.moments.map(({ change }) => change),
-        [],
-        'no instance came or went',
+  it('reports where one failed to every waiting client, and resumes once it is fixed', async () => {
+    const message = await app.reported('Stalled', 'MigrationFailed');
+    assert.match(message, /V3\.2__index\.sql:3: .*nmae/);
+    assert.match(message, /CREATE INDEX members_by ON members \(nmae\)/);
+    const waiting = (await app.pods()).filter(
+      ({ metadata }) => metadata.labels?.['holdfast.dev/service'] !== undefined,
+    );
+    assert.equal(waiting.length, 4);
+    assert.ok(waiting.every((pod) => !isReady(pod)));
+    await app.until('every init container says why it waits', 60_000, async () => {
+      const said = await Promise.all(
+        waiting.map(({ metadata }) => app.kubectl('logs', metadata.name, '--container=wait-for-migrations')),
       );
-      await add('failing-mended', {
-        'V8__places.sql': 'CREATE TABLE places (id INT PRIMARY KEY);\n\nINSERT INTO places VALUES (1);\n',
-      });
-      await app.ready();
-      assert.equal(history.of('community', 'ready').length, 2, 'the release goes through');
-      assert.equal(history.of('login', 'gone').length, 0, 'migrations alone replace nobody');
-      assert.deepEqual(await query(app, 'SELECT id FROM places'), [{ id: 1 }]);
-      await assertUnharmedIn(app, load);
-    } finally {
-      await load.end();
-    }
-  });
-
-  it('names a Job that has no image, and lets `migrate run` replace it after the file is corrected', async () => {
-    await app.apply((spec) => (spec.migrations = { path: './migrations', image: 'localhost/mistyped:1' }));
-    await app.until('the App says why', READY_WITHIN, async () => {
-      const object = await app.get<AppObject>(RESOURCE_TYPES.App, 'community');
-      return /can't start .*mistyped.*holdfast migrate run/.test(JSON.stringify(object?.status));
+      return said.every((text) => /V3\.2__index\.sql:3/.test(text));
     });
-    await add('corrected', { 'V8.1__towns.sql': 'CREATE TABLE towns (id INT PRIMARY KEY);\n' });
-    await using folder = await shopFolder(holdfast.cluster);
-    const { code, stdout, stderr } = await onCluster(folder, app.namespace, ['migrate', 'run']);
-    assert.equal(code, 0, stdout + stderr);
+    await add('fixed', { [INDEX_FILE]: indexesBy('email, name') });
     await app.ready();
-    assert.deepEqual(await query(app, 'SELECT id FROM towns'), []);
+    const indexes = await query(
+      app,
+      "SHOW INDEX FROM members WHERE Key_name LIKE 'members\\_%' AND Seq_in_index = 1",
+    );
+    assert.deepEqual(
+      indexes.map((row) => String(row['Key_name'])).toSorted((a, b) => a.localeCompare(b)),
+      ['members_by', 'members_email', 'members_name'],
+    );
   });
 
-  // This test runs alone, because another application's start would take the CPUs from requests that must not fail.
-  it('applies each once when its pod is evicted in the middle', async () => {
-    const load = await startLoad(await app.url(), crew(0, 50));
+  it('applies a contract when the last instance of the previous version has stopped, and fails no request', async (t) => {
+    const url = await app.url();
+    await logInsWork(url);
+    const sessions = await logIn(url, crew(0, 40), PASSWORD);
+    const users = new SessionLoad({ url, sessions: sessions.slice(20), think: 1_000 });
+    const payers = new PaymentLoad({ url, sessions: sessions.slice(0, 20), think: 1_000 });
+    const oldPods = await namesOf(app, 'community');
+    let lastSeen = 0;
     try {
-      await interrupted({ name: 'evicted', file: 'V9__slow.sql', mark: '!' }, async ({ metadata }) => {
-        assert.equal(await app.client.evict({ namespace: app.namespace, name: metadata.name }), 'evicted');
+      files = { ...files, ...(await exampleMigrations()) };
+      await app.migrateBy('renamed', files);
+      await app.apply(withCode('1'));
+      const reported = new Set<string | undefined>();
+      await app.until('the contract is applied', READY_WITHIN, async () => {
+        // They were there after the question: the answer may have taken any time.
+        const asked = Date.now();
+        const now = await namesOf(app, 'community');
+        if (now.some((name) => oldPods.includes(name))) lastSeen = asked;
+        const { status, reason } = (await app.condition('SchemaContracted')) ?? {};
+        reported.add(reason);
+        return status === 'True';
       });
+      assert.ok(reported.has('Pending'), 'it was told that the contract waits');
       await app.ready();
-      assert.equal(await nameOfFirst(), 'Alice!');
-      await assertUnharmedIn(app, load);
+      await app.apply((spec) => {
+        spec.migrations = { path: './migrations', configMap: 'migrations-fixed' };
+        withCode('before')(spec);
+      });
+      const closed = await app.reported('Stalled', 'MigrationFailed');
+      assert.match(closed, /V6__no_memo\.sql is applied but no longer among the migrations/);
+      await everybodyAnswers(users);
     } finally {
-      await load.end();
+      await Promise.all([users.end(), payers.end()]);
     }
+    await app.apply((spec) => {
+      spec.migrations = { path: './migrations', configMap: 'migrations-renamed' };
+      withCode('1')(spec);
+    });
+    await app.ready();
+    assert.deepEqual(payers.failed, []);
+    await assertUnharmedIn(app, users);
+    const words = await query(app, "SELECT purpose FROM transfers WHERE purpose LIKE 'payment %'");
+    assert.deepEqual(words.map(({ purpose }) => String(purpose)).toSorted(), payers.paid.toSorted());
+    const [contract] = await query(
+      app,
+      "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', started_at) / 1000 AS begun FROM holdfast_migration WHERE version = '6' AND statement = 1",
+    );
+    const ahead = Number(contract?.['begun']) - lastSeen;
+    assert.ok(lastSeen > 0 && ahead >= 0, `the contract began ${-ahead} ms before the last old pod was gone`);
+    t.diagnostic(
+      `${payers.paid.length} payments, ${users.answered} other answers, contract ${ahead} ms after`,
+    );
   });
 
-  soakGroup('concurrently', { concurrency: true }, () => {
-    describe('of a running application', { concurrency: 1 }, () => {
-      soak('applies each once when the migrator is killed in the middle', async () => {
-        await interrupted({ name: 'killed', file: 'V10__slow.sql', mark: '?' }, (pod) =>
-          killIn(pod, 'migrate'),
-        );
-        await app.ready();
-        assert.equal(await nameOfFirst(), 'Alice!?');
-        const jobs = await app.client.list<Job>(RESOURCE_TYPES.Job, { namespace: app.namespace });
-        assert.ok(
-          jobs.items.some(({ status }) => status?.failed === 1),
-          'its first pod failed',
-        );
-      });
-
-      soak('reads them from an image too, and leaves a database that is ahead unchanged', async () => {
-        using history = await PodHistory.watch(app);
-        await app.apply((spec) => {
-          spec.migrations = { path: './migrations', image: 'localhost/community/migrations:1' };
-          spec.services.community.env['RELEASE'] = { value: '3' };
-        });
-        await app.ready();
-        assert.equal(history.of('community', 'ready').length, 2);
-        const pod = await app.readyPod('community');
-        assert.match(
-          await outputOf(app, pod.metadata.name, 'wait-for-migrations'),
-          /all 5 migrations are applied/,
-        );
-        assert.equal(await nameOfFirst(), 'Alice!?');
-      });
+  it('applies each once when its pod is evicted in the middle', async () => {
+    await using load = await startLoad(await app.url(), crew(0, 40));
+    await interrupted({ name: 'evicted', file: 'V9__slow.sql', mark: '!' }, async ({ metadata }) => {
+      assert.equal(await app.client.evict(metadata), 'evicted');
     });
-
-    soak('reports where one failed to every waiting client, and resumes once it is fixed', async () => {
-      const good = '-- for the list\nCREATE INDEX members_name ON members (name);\n';
-      await using app = await Community.in(holdfast, 'migrations-first', {
-        ...base,
-        'V8__index.sql': `${good}CREATE INDEX members_by ON members (nmae);\n`,
-      });
-      await app.apply();
-      const message = await app.reported('Stalled', 'MigrationFailed');
-      assert.match(message, /V8__index\.sql:3: .*nmae/);
-      assert.match(message, /CREATE INDEX members_by ON members \(nmae\)/);
-      const waiting = (await app.pods()).filter(
-        ({ metadata }) => metadata.labels?.['holdfast.dev/service'] !== undefined,
-      );
-      assert.equal(waiting.length, 4);
-      assert.ok(waiting.every((pod) => !isReady(pod)));
-      await app.until('every init container says why it waits', 60_000, async () => {
-        const said = await Promise.all(
-          waiting.map(({ metadata }) => outputOf(app, metadata.name, 'wait-for-migrations')),
-        );
-        return said.every((text) => /V8__index\.sql:3/.test(text));
-      });
-      await app.migrateBy('mended', {
-        ...base,
-        'V8__index.sql': `${good}CREATE INDEX members_by ON members (email, name);\n`,
-      });
-      await app.apply();
-      await app.ready();
-      const indexes = await query(
-        app,
-        "SHOW INDEX FROM members WHERE Key_name LIKE 'members\\_%' AND Seq_in_index = 1",
-      );
-      assert.deepEqual(
-        indexes.map((row) => String(row['Key_name'])).toSorted((a, b) => a.localeCompare(b)),
-        ['members_by', 'members_email', 'members_name'],
-      );
-    });
+    await app.ready();
+    assert.equal(await nameOfFirst(), 'Alice!');
+    await assertUnharmedIn(app, load);
   });
 
-  soak('applies each once when the node of the migrator is switched off in the middle', async () => {
+  it('applies each once when the migrator is killed in the middle', async () => {
+    await interrupted({ name: 'killed', file: 'V10__slow.sql', mark: '?' }, (pod) => killIn(pod, 'migrate'));
+    await app.ready();
+    assert.equal(await nameOfFirst(), 'Alice!?');
+    const jobs = await app.client.list<Job>(RESOURCE_TYPES.Job, { namespace: app.namespace });
+    assert.ok(
+      jobs.items.some(({ status }) => status?.failed === 1),
+      'its first pod failed',
+    );
+  });
+
+  it('applies each once when the node of the migrator is switched off in the middle', async () => {
     const database = await app.readyPod('database');
     const home = database.spec.nodeName ?? '';
     await holdfast.cluster.kubectl(['cordon', home]);
@@ -243,69 +228,6 @@ describe('migrations on a cluster', () => {
     } finally {
       await cluster.kubectl(['uncordon', home]);
     }
-  });
-
-  it('applies a contract when the last instance of the previous version has stopped, and fails no request', async (t) => {
-    const { community } = await buildImages();
-    const code = await codeOfBoth();
-    const path = `app/examples/community/${CHANGED_CODE}`;
-    await loadWithFile(holdfast.cluster, community, 'before', { path, text: code.before });
-    const after = await exampleMigrations();
-    const before = Object.fromEntries(
-      Object.entries(after).filter(([file]) => !RELEASE_FILES.some((name) => name === file)),
-    );
-    const members = { [`${BETWEEN}__more.sql`]: membersSql(40) };
-    await using app = await Community.in(holdfast, 'migrations-contract', { ...before, ...members });
-    await app.apply((spec) => {
-      twoOfEach(spec);
-      spec.services.community.image = 'localhost/community/community:before';
-    });
-    await app.ready();
-    const url = await app.url();
-    await logInsWork(url);
-    const sessions = await logIn(url, crew(0, 40), PASSWORD);
-    const users = new SessionLoad({ url, sessions: sessions.slice(20), think: 1_000 });
-    const payers = new PaymentLoad({ url, sessions: sessions.slice(0, 20), think: 1_000 });
-    const oldPods = await namesOf(app, 'community');
-    let lastSeen = 0;
-    try {
-      await app.migrateBy('renamed', { ...after, ...members });
-      await app.apply(({ services }) => (services.community.image = 'localhost/community/community:1'));
-      const reported = new Set<string | undefined>();
-      await app.until('the contract is applied', READY_WITHIN, async () => {
-        // They were there after the question: the answer may have taken any time.
-        const asked = Date.now();
-        const now = await namesOf(app, 'community');
-        if (now.some((name) => oldPods.includes(name))) lastSeen = asked;
-        const { status, reason } = (await app.condition('SchemaContracted')) ?? {};
-        reported.add(reason);
-        return status === 'True';
-      });
-      assert.ok(reported.has('Pending'), 'it was told that the contract waits');
-      await app.ready();
-      await app.apply((spec) => {
-        spec.migrations = { path: './migrations', configMap: 'migrations-v1' };
-        spec.services.community.image = 'localhost/community/community:before';
-      });
-      const closed = await app.reported('Stalled', 'MigrationFailed');
-      assert.match(closed, /V6__no_memo\.sql is applied but no longer among the migrations/);
-      await everybodyAnswers(users);
-    } finally {
-      await Promise.all([users.end(), payers.end()]);
-    }
-    assert.deepEqual(payers.failed, []);
-    await assertUnharmedIn(app, users);
-    const words = await query(app, "SELECT purpose FROM transfers WHERE purpose LIKE 'payment %'");
-    assert.deepEqual(words.map(({ purpose }) => String(purpose)).toSorted(), payers.paid.toSorted());
-    const [contract] = await query(
-      app,
-      "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', started_at) / 1000 AS begun FROM holdfast_migration WHERE version = '6' AND statement = 1",
-    );
-    const ahead = Number(contract?.['begun']) - lastSeen;
-    assert.ok(lastSeen > 0 && ahead >= 0, `the contract began ${-ahead} ms before the last old pod was gone`);
-    t.diagnostic(
-      `${payers.paid.length} payments, ${users.answered} other answers, contract ${ahead} ms after`,
-    );
   });
 });
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { onCluster, shopFolder } from './support/shop-folder.ts';
 import { Community } from './support/community.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
-import { assertUnharmedIn, crew, everybodyAnswers, logInsWork, startLoad } from './support/members.ts';
+import { assertServes } from './support/members.ts';
+import { onCluster, shopFolder } from './support/shop-folder.ts';
 
 /** A cluster of its own beside the one that the other tests share. */
 const POOR = {
@@ -30,11 +30,6 @@ describe('an application on a cluster that lacks something', () => {
   });
   after(() => holdfast?.[Symbol.asyncDispose]());
 
-  const says = async (words: RegExp, withinMs: number): Promise<void> =>
-    app.until(`its condition says ${words.source}`, withinMs, async () =>
-      words.test((await app.condition('Ready'))?.message ?? ''),
-    );
-
   it('reports that the password Secret is missing, and what it must contain', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'own' }));
     assert.match(
@@ -47,12 +42,12 @@ describe('an application on a cluster that lacks something', () => {
   });
 
   it('reports that the database has no volume without a default storage class, and how to name one', async () => {
-    await says(
+    await app.says(
+      'Ready',
+      'False',
       /database: its volume is not provisioned: this cluster has no default storage class/,
-      REACTION,
     );
-    await says(/Name one: database\.storageClass/, REACTION);
-    assert.notEqual((await app.condition('Ready'))?.status, 'True');
+    await app.says('Ready', 'False', /Name one: database\.storageClass/);
   });
 
   it("becomes ready once the class is named, and works with the user's passwords", async () => {
@@ -63,15 +58,20 @@ describe('an application on a cluster that lacks something', () => {
       (claim as unknown as { spec: { storageClassName: string } }).spec.storageClassName,
       'standard',
     );
-    const url = await app.url();
-    await logInsWork(url);
-    const load = await startLoad(url, crew(1, 20));
-    try {
-      await everybodyAnswers(load);
-      await assertUnharmedIn(app, load);
-    } finally {
-      await load.end();
-    }
+    await assertServes(app);
+  });
+
+  it('needs no database of its own, if a Secret has the URL of another', async () => {
+    await using other = await Community.in(holdfast, 'external', await migrationsWithMembers());
+    const password = encodeURIComponent(await app.secret('own', 'holdfast-migrator'));
+    const url = `mysql://holdfast-migrator:${password}@community-database.${app.namespace}.svc:3306/community`;
+    await other.create('v1', 'Secret', 'elsewhere', { stringData: { url } });
+    await other.apply(
+      (spec) => (spec.database = { topology: 'external', url: { secret: 'elsewhere', key: 'url' } }),
+    );
+    await other.ready();
+    await assertServes(other);
+    assert.deepEqual(await other.pods('database'), []);
   });
 
   it('is ready without a metrics server; doctor reports that, and how to install one', async () => {

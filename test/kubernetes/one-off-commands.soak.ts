@@ -1,4 +1,4 @@
-/** Runs `migrate`, `smoke`, `open`, `run` and `down` against a small application on a cluster. */
+/** Runs `secret`, `migrate`, `smoke`, `open`, `run` and `down` against a small application in a named environment. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { get } from 'node:http';
@@ -8,24 +8,26 @@ import { AppFolder, type Running } from '../support/app-folder.ts';
 import { program } from '../support/programs.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
+import { removeNamespace } from './support/remove-namespace.ts';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 45_000;
 const NAMESPACE = 'one-off';
-const FLAGS = ['--context', '.', '--namespace', NAMESPACE];
+const FLAGS = ['--environment', 'production'];
 const FILE = `name: notes
 services:
   web:
     image: localhost/notes:1
     health: { ready: /ready }
-    instances: { min: 1 }
     stop: 1s
-    env: { GREETING: { value: hello } }
+    env: { GREETING: { secret: texts, key: greeting } }
 routes: { /: web }
 router: { instances: 1 }
 database: { topology: single }
 migrations: { path: migrations }
 smoke: [{ path: /ready, status: 204 }]
+environments:
+  production: { context: ., namespace: ${NAMESPACE}, values: [production.yaml] }
 `;
 const FIRST = 'CREATE TABLE note (id INT PRIMARY KEY);\nTRUNCATE TABLE note;\n';
 
@@ -42,15 +44,18 @@ describe('commands on a cluster', () => {
   let env: Record<string, string>;
   before(async () => {
     const holdfast = resources.use(await startHoldfast({ nodes: 1 }));
-    resources.use(await holdfast.namespace(NAMESPACE));
+    resources.defer(() => removeNamespace(holdfast.cluster, NAMESPACE));
     env = { KUBECONFIG: holdfast.cluster.kubeconfig };
-    const files = { 'migrations/V1__note.sql': FIRST, 'next/V1__note.sql': FIRST };
+    const files = {
+      'migrations/V1__note.sql': FIRST,
+      'next/V1__note.sql': FIRST,
+      'production.yaml': 'services: { web: { instances: { min: 1 } } }',
+    };
     app = new DeployedFolder(
       holdfast,
       resources.use(await AppFolder.create(FILE, { env, files })),
       NAMESPACE,
     );
-    await app.must('deploy', '--timeout', '90s');
   });
   after(() => resources.disposeAsync());
 
@@ -67,6 +72,31 @@ describe('commands on a cluster', () => {
       async () => !(await app.kubectl('get', 'jobs,pods', '-o', 'name')).includes('notes-run-'),
     );
 
+  it('names a missing secret and changes nothing, and deploys once it is set', async () => {
+    const refused = await app.folder.run(['deploy', 'production', '--create-namespace']);
+    assert.equal(refused.code, 2);
+    assert.match(refused.stderr, /holdfast secret set texts greeting --context \. --namespace one-off/);
+    assert.doesNotMatch(await app.kubectl('get', 'namespaces'), /one-off/);
+    for (const key of ['greeting', 'other'])
+      assert.equal((await app.folder.pipe('hello\n', ['secret', 'set', 'texts', key, ...FLAGS])).code, 0);
+    await app.folder.must('deploy', 'production');
+    assert.match((await app.folder.must('status', ...FLAGS)).stdout, /1 of 1 ready/);
+    await app.folder.must('diff', 'production');
+  });
+
+  it("lists and removes secrets, and refuses to set Holdfast's own", async () => {
+    assert.match(
+      await app.must('secret', 'list'),
+      /^texts greeting +set +services\.web\.env\.GREETING\ntexts other +set +not used by the file\n$/,
+    );
+    await app.must('secret', 'remove', 'texts', 'other');
+    assert.deepEqual(await app.select(['secret/texts'], '.data'), [
+      JSON.stringify({ greeting: btoa('hello') }),
+    ]);
+    const { stderr } = await app.folder.pipe('x', ['secret', 'set', 'notes-internal', 'token', ...FLAGS]);
+    assert.match(stderr, /Holdfast manages the Secret/);
+  });
+
   it('plans, lints and verifies local files against the database', async () => {
     await app.folder.write('next/V2__title.sql', 'ALTER TABLE note ADD title TEXT;\n');
     assert.match(await app.must('migrate', 'plan'), /nothing is pending/);
@@ -80,7 +110,7 @@ describe('commands on a cluster', () => {
   it('repairs an interrupted migration, after which the release continues', async () => {
     await sql("UPDATE holdfast_migration SET state = 'running' WHERE version = '1' AND statement = 2");
     await app.folder.write('migrations/V2__title.sql', 'ALTER TABLE note ADD title TEXT;\n');
-    const stuck = await app.run('deploy', '--timeout', '45s');
+    const stuck = await app.folder.run(['deploy', 'production', '--timeout', '45s']);
     assert.match(stuck.stdout + stuck.stderr, /migrate repair --applied V1:2/);
     assert.match(
       await app.must('migrate', 'repair', '--applied', 'V1:2', '--reason', 'empty'),

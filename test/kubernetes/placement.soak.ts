@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { AppFolder } from '../support/app-folder.ts';
-import { isReady, type Community } from './support/community.ts';
+import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { killIn } from './support/pod-processes.ts';
 import { onCluster } from './support/shop-folder.ts';
-import { BY_HEADER, NOTES, says, smallApp, warnsOfLostSessions } from './support/small-app.ts';
+import { BY_HEADER, NOTES, smallApp, warnsOfLostSessions } from './support/small-app.ts';
+import { isReady } from './support/test-app.ts';
 
 describe('an application on three nodes without zones', () => {
   const resources = new AsyncDisposableStack();
@@ -61,25 +62,23 @@ describe('an application on three nodes without zones', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('has its pods on different nodes, after the installation and after each release', async () => {
+  it('has its pods on different nodes, after the installation and after a release', async () => {
     await app.quiet();
     for (const part of ['login', 'router']) assert.equal(new Set(await nodesOf(part)).size, 2, part);
-    for (const number of [1, 2]) {
-      await release(number);
-      assert.equal(new Set(await nodesOf('login')).size, 2);
-    }
-    await says(app, 'SpreadOverNodes', 'True');
+    await release(1);
+    assert.equal(new Set(await nodesOf('login')).size, 2);
+    await app.says('SpreadOverNodes', 'True');
   });
 
   it('runs on one node, and warns in a condition, status and doctor once there are others', async () => {
     await cordon('cordon');
-    await release(3);
+    await release(2);
     assert.deepEqual(await nodesOf('login'), ['node3', 'node3']);
-    await says(app, 'SpreadOverNodes', 'True');
+    await app.says('SpreadOverNodes', 'True');
     await cordon('uncordon');
     const warning = /login: all 2 pods run on node node3/;
-    await says(app, 'SpreadOverNodes', 'False', warning);
-    await says(app, 'Ready', 'True', warning);
+    await app.says('SpreadOverNodes', 'False', warning);
+    await app.says('Ready', 'True', warning);
     for (const verb of ['status', 'doctor'])
       assert.match((await onCluster(folder, app.namespace, [verb])).stdout, warning);
   });
@@ -92,25 +91,6 @@ describe('an application on three nodes without zones', () => {
       await holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
     await app.quiet();
     assert.equal(new Set(await nodesOf('login')).size, 2);
-    await says(app, 'SpreadOverNodes', 'True');
-  });
-
-  it('counts and names a database server whose node has died', async () => {
-    await app.apply(
-      (spec) => (spec.database = { topology: 'replication', instances: 3, memory: '32Mi', storage: '1Gi' }),
-    );
-    await app.ready();
-    await says(app, 'FullyReplicated', 'True');
-    await says(app, 'DatabaseRedundant', 'True');
-    assert.equal(new Set(await nodesOf('database')).size, 3);
-    const { name } =
-      /If (?<name>\S+) failed/.exec((await app.condition('DatabaseRedundant'))?.message ?? '')?.groups ?? {};
-    const node =
-      (await app.readyPod('database', ({ metadata }) => metadata.name === name)).spec.nodeName ?? '';
-    await holdfast.cluster.killNode(Number(node.at(-1)));
-    resources.defer(() => holdfast.cluster.reviveNode(Number(node.at(-1))));
-    const dead = new RegExp(`2 of 3 servers are ready \\(${name}: node ${node} does not answer`);
-    await says(app, 'FullyReplicated', 'False', dead);
-    await says(app, 'Ready', 'True', dead);
+    await app.says('SpreadOverNodes', 'True');
   });
 });

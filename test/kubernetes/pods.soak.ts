@@ -1,255 +1,259 @@
-/** One application on the cluster: its page, and its pods deleted and killed under load; its passwords. */
+/** The example's pods under load, while quotas, limits and failing nodes get in their way. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
-import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { after, afterEach, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { openPage } from '../example/browser.ts';
-import { soak, soakGroup } from '../support/soak.ts';
-import { Community, isReady } from './support/community.ts';
-import { query } from './support/database-access.ts';
-import {
-  assertDrained,
-  migrationsWithMembers,
-  startExample,
-  twoOfEach,
-  type Example,
-} from './support/example.ts';
+import { conditionOf, type Node, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { until } from '../cluster/until.ts';
+import type { SessionLoad } from '../example/session-load.ts';
+import type { Community } from './support/community.ts';
+import { DATABASE_POD, query } from './support/database-access.ts';
+import { assertDrained, startExample, twoOfEach, type Example } from './support/example.ts';
 import type { Holdfast } from './support/holdfast.ts';
 import {
-  assertUnharmedIn,
   crew,
+  durationOf,
   everybodyAnswers,
   homesOf,
-  logInsWork,
   startLoad,
   summary,
+  assertUnharmedIn,
 } from './support/members.ts';
-import { killIn } from './support/pod-processes.ts';
 import { PodHistory } from './support/pod-history.ts';
 import { routersSay } from './support/router-logs.ts';
+import { isReady } from './support/test-app.ts';
+import { VolumeWriters } from './support/volume-writers.ts';
+import { Writer } from './support/writer.ts';
+
+const NODES = ['node1', 'node2'];
+const SERVICES = ['login', 'community'];
+const TAINT = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';
 
 describe('pods under load', () => {
   let example: Example;
   let holdfast: Holdfast;
   let app: Community;
-  let url: string;
 
   before(async () => {
     example = await startExample('pods', twoOfEach);
-    ({ holdfast, app, url } = example);
+    ({ holdfast, app } = example);
   });
   after(() => example?.[Symbol.asyncDispose]());
   afterEach((context) => routersSay(context, app));
-  const calm = async (): Promise<void> => {
-    await app.quiet();
-    await logInsWork(url);
+
+  const numberOf = (node: string): number => Number(node.replace('node', ''));
+  const nodeOf = (pod: Pod): string => pod.spec.nodeName ?? '';
+  const otherThan = (node: string): string => NODES.find((name) => name !== node) ?? '';
+  const homeOfDatabase = async (): Promise<string> => nodeOf(await app.readyPod('database'));
+  const isNodeReady = async (node: string): Promise<boolean> => {
+    const object = await app.client.get<Node>(RESOURCE_TYPES.Node, { name: node });
+    return object !== undefined && conditionOf(object, 'Ready')?.status === 'True';
   };
-
-  const refOf = ({ metadata }: Pod) => ({ namespace: app.namespace, name: metadata.name });
-  const remove = async (pod: Pod): Promise<void> => app.client.remove(RESOURCE_TYPES.Pod, refOf(pod));
-  /** The pod is gone, and as many are ready as before. */
-  const replaced = (pod: Pod, part: string): Promise<void> =>
-    app.until(`${pod.metadata.name} is replaced`, 120_000, async () => {
-      const pods = await app.pods(part);
-      const isThere = pods.some(({ metadata }) => metadata.uid === pod.metadata.uid);
-      return !isThere && pods.length === 2 && pods.every(isReady);
+  /**
+   * Waits until Kubernetes has noticed.
+   * @returns when, in ms since the epoch
+   */
+  const noticed = async (node: string): Promise<number> => {
+    await until(`${node} is not Ready`, 90_000, async () => !(await isNodeReady(node)));
+    return Date.now();
+  };
+  const runOn = (part: string, nodes: readonly string[]): Promise<void> =>
+    app.until(`${part} runs on ${nodes.join(', ')}`, 120_000, async () => {
+      const pods = (await app.pods(part)).filter(isReady);
+      return pods.length === 2 && pods.every((pod) => nodes.includes(nodeOf(pod)));
     });
-  describe('sequentially', () => {
-    beforeEach(calm);
+  /** One pod of everything on each node, as after an installation: Kubernetes moves nothing back by itself. */
+  const spreadOut = async (): Promise<void> => {
+    for (const node of NODES) await until(`${node} is Ready`, 90_000, () => isNodeReady(node));
+    await app.restart(...SERVICES);
+    for (const part of [...SERVICES, 'router'])
+      await app.until(`${part} is spread`, 120_000, async () => {
+        const pods = (await app.pods(part)).filter(isReady);
+        const [first, second] = pods;
+        if (pods.length !== 2 || first === undefined || second === undefined) return false;
+        if (nodeOf(first) !== nodeOf(second)) return true;
+        if (part === 'router')
+          await app.client.remove(RESOURCE_TYPES.Pod, {
+            namespace: app.namespace,
+            name: second.metadata.name,
+          });
+        return false;
+      });
+    await app.ready();
+    await app.until('nobody leaves', 120_000, async () =>
+      (await app.pods()).every((pod) => pod.metadata.deletionTimestamp === undefined),
+    );
+  };
+  /** Uses the router on one node directly, because a load balancer detects a dead router at its own pace. */
+  const routerOn = async (node: string): Promise<string> =>
+    `http://${(await app.readyPod('router', (pod) => nodeOf(pod) === node)).status?.podIP}:8080`;
+  const nodesOfInstances = async (): Promise<Map<string, string>> =>
+    new Map((await app.pods('login')).map((pod) => [pod.metadata.name, nodeOf(pod)]));
 
-    it("serves the example's page to a member, who stays logged in after a reload", async () => {
-      await using opened = await openPage(url);
-      const { page, errors } = opened;
-      await page.getByLabel('E-mail').first().fill('alice@example.org');
-      await page.getByLabel('Password', { exact: true }).fill('holdfast');
-      await page.getByRole('button', { name: 'Log in' }).click();
-      await page.locator('#balance', { hasText: '100.00' }).waitFor();
-      const pods = (await app.pods('login')).map(({ metadata }) => metadata.name);
-      const instance = String(await page.locator('#login-instance').textContent());
-      assert.ok(pods.includes(instance), `${instance} is one of ${pods.join(', ')}`);
-      assert.match(String(await page.locator('#community-instance').textContent()), /^community-community-/);
+  it('are released one by one if a quota leaves room for one more', async (t) => {
+    const pods = (await app.pods()).filter(isReady).length + 1;
+    await app.kubectl('create', 'quota', 'pods', `--hard=pods=${pods}`);
+    t.after(() => app.kubectl('delete', 'quota', 'pods'));
+    await using load = await startLoad(await app.url(), crew(2, 30));
+    using history = await PodHistory.watch(app);
+    await app.apply(({ services }) => (services.community.env['RELEASE'] = { value: '2' }));
+    await app.quiet();
+    assert.equal(history.of('community', 'ready').length, 2);
+    assert.deepEqual(history.fewest, { login: 2, community: 2 });
+    await assertUnharmedIn(app, load);
+    assert.match((await app.story()).join('\n'), /exceeded quota/);
+  });
 
-      await page.getByLabel('To', { exact: true }).fill('bob@example.org');
-      await page.getByLabel('Amount').fill('1.00');
-      await page.getByLabel('What for').fill('<b>bread & butter</b>');
-      await page.getByRole('button', { name: 'Pay' }).click();
-      await page.locator('#balance', { hasText: '99.00' }).waitFor();
-      await page.locator('#transfers .memo', { hasText: '<b>bread & butter</b>' }).waitFor();
+  it('are rolled back with advice when they exceed their memory limit', async () => {
+    await using load = await startLoad(await app.url(), crew(2, 30));
+    const limit = (memory: string, start: string): Promise<void> =>
+      app.apply(({ services: { community } }) => {
+        community.resources.memory = memory;
+        community.health.start = start;
+      });
+    // Within this and half a minute its container has to be made, started and killed, however busy the node is.
+    await limit('24Mi', '20s');
+    const message = await app.reported('RolledBack', 'NotReadyInTime');
+    assert.match(message, /needed more memory than its limit \(raise resources\.memory\)/);
+    await limit('192Mi', '30s');
+    await app.quiet();
+    await assertUnharmedIn(app, load);
+  });
 
-      const calls = Number(await page.locator('#calls').textContent());
-      await page.reload();
-      await page.locator('#balance', { hasText: '99.00' }).waitFor();
-      assert.equal(
-        await page.locator('#login-instance').textContent(),
-        instance,
-        'the session is where it was',
+  it('fail no request while a node is drained, and keep users until the drain time', async () => {
+    const node = otherThan(await homeOfDatabase());
+    const load = await startLoad(await app.url(), crew(0));
+    using history = await PodHistory.watch(app);
+    try {
+      const guests = await guestsOf(load, node);
+      assert.ok(guests.size > 20, `${guests.size} members are on ${node}`);
+      await app.kubectl(
+        'drain',
+        node,
+        '--ignore-daemonsets',
+        '--delete-emptydir-data',
+        '--timeout=120s',
+        '--pod-selector=holdfast.dev/app',
       );
-      assert.ok(Number(await page.locator('#calls').textContent()) > calls, 'and goes on counting');
-      assert.deepEqual(errors, []);
-    });
-
-    // Those who have lost a session are all at the other instance afterwards: every such test has members of its own.
-    soak('loses nothing when an instance of a stateless service is deleted', async () => {
-      const load = await startLoad(url, crew(0));
-      try {
-        const pod = await app.readyPod('community');
-        await remove(pod);
-        await replaced(pod, 'community');
-        await everybodyAnswers(load);
-        await assertUnharmedIn(app, load);
-      } finally {
-        await load.end();
-      }
-    });
-
-    it('keeps users of a stateful service until the drain time when their instance is deleted', async () => {
-      const load = await startLoad(url, crew(1));
-      using history = await PodHistory.watch(app);
-      try {
-        const pod = await app.readyPod('login');
-        const { name } = pod.metadata;
-        const guests = [...homesOf(load.sessions)].filter(([, instance]) => instance === name);
-        assert.ok(guests.length > 20, `${guests.length} members are there`);
-        await remove(pod);
-        await replaced(pod, 'login');
-        await everybodyAnswers(load);
-        assertDrained(load, history);
-        assert.deepEqual(
-          load.lost.map(({ email }) => email).toSorted(),
-          guests.map(([email]) => email).toSorted(),
-        );
-      } finally {
-        await load.end();
-      }
-    });
-
-    soak('fails only what was in flight when an instance of a stateless service is killed', async () => {
-      const load = await startLoad(url, crew(0));
-      try {
-        const pod = await app.readyPod('community');
-        await killIn(pod, 'community/main.ts');
-        await app.until('it is back', 60_000, async () => {
-          const now = await app.get<Pod>(RESOURCE_TYPES.Pod, pod.metadata.name);
-          return now?.status?.containerStatuses?.[0]?.restartCount === 1 && isReady(now);
-        });
-        await everybodyAnswers(load);
-        assert.deepEqual(summary(load.lost), {});
-        assert.deepEqual(summary(load.failed.filter(({ text }) => !isInFlight(text))), {});
-        assert.ok(load.failed.length <= MOST_IN_FLIGHT, `${load.failed.length} requests failed`);
-      } finally {
-        await load.end();
-      }
-    });
-
-    soak('affects only its own users when an instance of a stateful service is killed', async () => {
-      const load = await startLoad(url, crew(4));
-      try {
-        const pod = await app.readyPod('login');
-        const { name } = pod.metadata;
-        const guests = [...homesOf(load.sessions)].filter(([, instance]) => instance === name);
-        await killIn(pod, 'login/main.ts');
-        await app.until('its users have learned of it', 60_000, () =>
-          Promise.resolve(load.lost.length === guests.length),
-        );
-        await everybodyAnswers(load);
-        assert.deepEqual(
-          load.lost.map(({ email }) => email).toSorted(),
-          guests.map(([email]) => email).toSorted(),
-        );
-        assert.deepEqual(summary(load.failed.filter(({ instance }) => instance !== name)), {});
-      } finally {
-        await load.end();
-      }
-    });
-
-    it('fails no request when a router is deleted', async () => {
-      const load = await startLoad(url, crew(2));
-      try {
-        const pod = await app.readyPod('router');
-        await remove(pod);
-        await replaced(pod, 'router');
-        await everybodyAnswers(load);
-        await assertUnharmedIn(app, load);
-      } finally {
-        await load.end();
-      }
-    });
-
-    soak('rotates all passwords when the password Secret is deleted', async () => {
-      const before = await app.secret('community-database', 'holdfast');
-      const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
-      const ref = { namespace: app.namespace, name: 'community-database' };
-      await app.client.remove(RESOURCE_TYPES.Secret, ref);
-      await app.until('every instance has been replaced by one with new passwords', 180_000, async () => {
-        const pods = [...(await app.pods('login')), ...(await app.pods('community'))];
-        return pods.length === 4 && pods.every((pod) => isReady(pod) && !old.has(pod.metadata.uid));
-      });
-      assert.notEqual(await app.secret('community-database', 'holdfast'), before);
-      assert.deepEqual(await query(app, 'SELECT 1 AS answer'), [{ answer: 1 }]);
-      await app.quiet();
-      await logInsWork(url);
-      const load = await startLoad(url, crew(2, 20));
-      try {
-        await everybodyAnswers(load);
-        await assertUnharmedIn(app, load);
-      } finally {
-        await load.end();
-      }
-    });
+      for (const part of SERVICES) await runOn(part, [otherThan(node)]);
+      await everybodyAnswers(load);
+      assertDrained(load, history);
+      assert.deepEqual(new Set(load.lost.map(({ email }) => email)), guests);
+    } finally {
+      await app.kubectl('uncordon', node);
+      await load.end();
+    }
   });
 
-  // A version gets half a minute to get ready, in which the other one is installed.
-  soakGroup('concurrently', { concurrency: true }, () => {
-    before(calm);
+  it('keep serving without a node that is cut off', async (t) => {
+    await spreadOut();
+    const node = otherThan(await homeOfDatabase());
+    const load = await startLoad(await routerOn(otherThan(node)), crew(1));
+    const guests = await guestsOf(load, node);
+    assert.ok(
+      guests.size > 20 && guests.size < load.sessions.length,
+      `${guests.size} members are on ${node}`,
+    );
+    try {
+      const begun = Date.now();
+      await holdfast.cluster.partitionNode(numberOf(node));
+      const seen = await noticed(node);
+      for (const part of SERVICES) await runOn(part, [otherThan(node)]);
+      const capacity = Date.now() - seen;
+      await everybodyAnswers(load);
+      const others = load.failed.filter(
+        ({ email, text }) => text.startsWith('/balance') || !guests.has(email),
+      );
+      t.diagnostic(`noticed after ${seen - begun} ms, capacity again ${capacity} ms later`);
+      assert.ok(durationOf(others) <= SHORT, `requests failed over ${durationOf(others)} ms`);
 
-    soak('says what to do when an instance exceeds its memory limit', async () => {
-      const load = await startLoad(url, crew(2));
-      try {
-        await app.apply(({ services }) => {
-          // Within this and half a minute its container has to be made, started and killed, however busy the node is.
-          services.community.health.start = '20s';
-          services.community.resources.memory = '24Mi';
-        });
-        const message = await app.reported('RolledBack', 'NotReadyInTime');
-        assert.match(message, /needed more memory than its limit \(raise resources\.memory\)/);
-        await assertUnharmedIn(app, load);
-        await app.apply(({ services }) => {
-          services.community.health.start = '30s';
-          services.community.resources.memory = '192Mi';
-        });
-        await app.ready();
-        await assertUnharmedIn(app, load);
-      } finally {
-        await load.end();
-      }
-    });
-
-    soak('uses an external database, by a URL in a Secret', async () => {
-      await using other = await Community.in(holdfast, 'pods-external', await migrationsWithMembers());
-      const password = await app.secret('community-database', 'holdfast-migrator');
-      const address = `mysql://holdfast-migrator:${password}@community-database.${app.namespace}.svc:3306/community`;
-      await other.create('v1', 'Secret', 'elsewhere', { stringData: { url: address } });
-      await other.apply((spec) => {
-        spec.database = { topology: 'external', url: { secret: 'elsewhere', key: 'url' } };
-      });
-      await other.ready();
-      await logInsWork(await other.url());
-      const load = await startLoad(await other.url(), crew(1, 20));
-      try {
-        await everybodyAnswers(load);
-        await assertUnharmedIn(other, load);
-      } finally {
-        await load.end();
-      }
-      assert.deepEqual(await other.pods('database'), []);
-    });
+      assert.deepEqual(new Set(load.lost.map(({ email }) => email)), guests);
+      await holdfast.cluster.healNode(numberOf(node));
+      await app.until(
+        'what was there is gone',
+        120_000,
+        async () => (await app.pods('login')).length === 2 && (await app.pods('community')).length === 2,
+      );
+      await app.ready();
+      const before = load.failed.length;
+      await everybodyAnswers(load);
+      assert.deepEqual(summary(load.failed.slice(before)), {});
+    } finally {
+      await holdfast.cluster.healNode(numberOf(node));
+      await load.end();
+    }
   });
+
+  it('never run two servers on one volume, and the data follows the server', async (t) => {
+    await spreadOut();
+    const node = await homeOfDatabase();
+    const living = otherThan(node);
+    const url = await routerOn(living);
+    const writer = await Writer.start(url, 'member-290@example.org', 'member-291@example.org');
+    const first = await app.readyPod('database');
+    const servers = await VolumeWriters.watch(first);
+    let mend = (): Promise<void> => holdfast.cluster.healNode(numberOf(node));
+    try {
+      await writer.untilPaid();
+      assert.equal(await servers.now(), 1);
+      await holdfast.cluster.partitionNode(numberOf(node));
+      const mayStillRun = new RegExp(
+        `node ${node} does not answer. The database is not moved while it may still run there`,
+      );
+      await app.until('the status says why it waits', 120_000, async () =>
+        mayStillRun.test((await app.state()).database?.problem ?? ''),
+      );
+      assert.match(
+        (await app.state()).database?.problem ?? '',
+        new RegExp(`kubectl taint nodes ${node} ${TAINT}`),
+      );
+      assert.equal((await app.condition('Ready'))?.status, 'False');
+      assert.equal(await servers.now(), 1, 'it still runs on the node that was cut off');
+      assert.equal((await app.get<Pod>(RESOURCE_TYPES.Pod, DATABASE_POD))?.metadata.uid, first.metadata.uid);
+
+      await holdfast.cluster.killNode(numberOf(node));
+      mend = () => holdfast.cluster.reviveNode(numberOf(node));
+      assert.equal(await servers.now(), 0);
+      const begun = Date.now();
+      await app.kubectl('taint', 'nodes', node, TAINT);
+      await app.until('the database is elsewhere', 180_000, async () => {
+        const pod = await app.get<Pod>(RESOURCE_TYPES.Pod, DATABASE_POD);
+        return pod !== undefined && isReady(pod) && nodeOf(pod) === living;
+      });
+      t.diagnostic(`ready elsewhere ${Date.now() - begun} ms after the taint`);
+      await writer.untilPaid();
+      await app.kubectl('taint', 'nodes', node, `${TAINT}-`);
+      await mend();
+      await until(`${node} is Ready`, 90_000, () => isNodeReady(node));
+      await app.ready();
+      await writer.end();
+      assert.equal(await servers.now(), 1);
+      assert.equal(servers.most, 1, 'never two at once');
+      const rows = await query(
+        app,
+        "SELECT idempotency_key AS payment FROM transfers WHERE purpose LIKE 'payment-%'",
+      );
+      const kept = new Set(rows.map(({ payment }) => payment));
+      assert.deepEqual(
+        writer.acknowledged.filter((key) => !kept.has(key)),
+        [],
+      );
+      assert.equal(kept.size, rows.length);
+      t.diagnostic(`payments were away for ${Math.round(writer.longestGap)} ms in all`);
+    } finally {
+      await writer.end();
+      await servers.end();
+      await app.kubectl('taint', 'nodes', node, `${TAINT}-`).catch(() => 'it has gone before');
+      await mend();
+    }
+  });
+
+  /** Returns the users who have a session on a node. */
+  async function guestsOf(load: SessionLoad, node: string): Promise<Set<string>> {
+    const nodes = await nodesOfInstances();
+    const homes = [...homesOf(load.sessions)];
+    return new Set(homes.flatMap(([email, instance]) => (nodes.get(instance) === node ? [email] : [])));
+  }
 });
 
-/** So many requests can be under way to one of two instances at 100 requests/s. */
-const MOST_IN_FLIGHT = 20;
-
-/** A request that had reached the instance: whether it was carried out is unknown, so it is not repeated. */
-function isInFlight(text: string): boolean {
-  return /: 502 /.test(text);
-}
+/** When an instance is lost silently, requests that any instance could serve may fail for this many ms at most. */
+const SHORT = 10_000;

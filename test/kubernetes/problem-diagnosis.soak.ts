@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { conditionOf, type Deployment, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { isReady } from './support/community.ts';
 import { killController, someLeader } from './support/controllers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { killIn } from './support/pod-processes.ts';
-import { BY_HEADER, NOTES, says, smallApp, warnsOfLostSessions } from './support/small-app.ts';
+import { BY_HEADER, NOTES, smallApp, warnsOfLostSessions } from './support/small-app.ts';
+import { isReady } from './support/test-app.ts';
 
 const WITHIN = 180_000;
 const DRAIN = 10_000;
@@ -64,9 +64,8 @@ describe('an application with a problem', { concurrency: true }, () => {
     await app.quiet();
     const pod = await app.readyPod('login');
     await killIn(pod, 'notes.ts', 'SIGSTOP');
-    await says(app, 'Ready', 'False', /\/ready does not answer within 3 s/);
-    await says(
-      app,
+    await app.says('Ready', 'False', /\/ready does not answer within 3 s/);
+    await app.says(
       'Stalled',
       'True',
       new RegExp(`${pod.metadata.name} has not been ready since .*: /ready does not`),
@@ -101,13 +100,12 @@ describe('an application with a problem', { concurrency: true }, () => {
         const deployment = await app.get<Deployment>(RESOURCE_TYPES.Deployment, 'community-login');
         return deployment !== undefined && conditionOf(deployment, 'Progressing')?.status === 'False';
       });
-      await says(
-        app,
+      await app.says(
         'Ready',
         'False',
         /database: .*finalizer example.org\/hold.*login: waits for the database/,
       );
-      await says(app, 'Stalled', 'False');
+      await app.says('Stalled', 'False');
       await killController(holdfast, await someLeader(holdfast));
     } finally {
       await hold([]);

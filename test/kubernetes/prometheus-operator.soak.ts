@@ -15,8 +15,9 @@ import { alerts } from '../metrics/prometheus.ts';
 import { startDaemon } from '../support/daemon.ts';
 import { freePort } from '../support/free-port.ts';
 import type { TestCluster } from './support/cluster.ts';
-import { Community, READY_WITHIN } from './support/community.ts';
+import { Community } from './support/community.ts';
 import { install, startHoldfast } from './support/holdfast.ts';
+import { READY_WITHIN } from './support/test-app.ts';
 
 interface Config {
   scrape_configs?: { kubernetes_sd_configs: object[] }[];

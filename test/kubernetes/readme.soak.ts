@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { S3Server } from '../backup/s3-server.ts';
 import { until } from '../cluster/until.ts';
-import { AppFolder } from '../support/app-folder.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast } from './support/holdfast.ts';
@@ -34,44 +33,32 @@ test("the README's file is deployed, keeps every payment through a failover, and
   t.after(() => resources.disposeAsync());
   const [, file = ''] = /```yaml\n([^]*?)```/.exec(await readFile('README.md', 'utf8')) ?? [];
   const holdfast = resources.use(await startHoldfast());
-  const { kubeconfig } = holdfast.cluster;
-  // Pods reach this machine at the address of the API server.
-  const s3 = resources.use(
-    await S3Server.start(/https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8'))?.[1]),
-  );
-  const namespace = resources.use(await holdfast.namespace('readme'));
+  const s3 = resources.use(await S3Server.start(holdfast.host));
   const migrations = Object.entries(await migrationsWithMembers()).map(
     ([name, sql]) => [`migrations/${name}`, sql] as const,
   );
   const files = { ...Object.fromEntries(migrations), 'test.yaml': valuesFor(s3) };
-  const folder = resources.use(await AppFolder.create(file, { files, env: { KUBECONFIG: kubeconfig } }));
-  const app = new DeployedFolder(holdfast, folder, namespace.name);
-  const metadata = { name: 's3', namespace: namespace.name };
-  await holdfast.client.apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: s3.env } as never);
-  const untilHealthy = (part: string): Promise<void> =>
-    until(`the ${part} is healthy`, WITHIN, async () => (await app.run(part, 'status')).code === 0).catch(
-      async () => void (await app.must(part, 'status')),
-    );
+  const app = resources.use(await DeployedFolder.create(holdfast, 'readme', file, files));
+  await app.setSecret('s3', s3.env);
+
   const primary = async (): Promise<string | undefined> =>
     (await app.status('community'))?.database.members?.find(({ role }) => role === 'primary')?.id;
   const payments = async (): Promise<string[]> =>
     (await app.must('database', 'shell', '-e', PAYMENTS)).match(/payment-\d+/g) ?? [];
 
   await app.must('deploy', '--values', 'test.yaml');
-  await untilHealthy('database');
-  await untilHealthy('backup');
+  await app.untilHealthy('database');
+  await app.untilHealthy('backup');
   const url = (await app.url('community')).slice(0, -1);
   await logInsWork(url);
 
   const first = (await primary()) ?? assert.fail('there is no primary');
   const writer = await Writer.start(url, 'member-1@example.org', 'member-2@example.org');
-  const untilPaid = (count = writer.acknowledged.length + 5): Promise<void> =>
-    until('payments are made', WITHIN, () => Promise.resolve(writer.acknowledged.length >= count));
   try {
-    await untilPaid();
+    await writer.untilPaid();
     await app.kubectl('delete', 'pod', first, '--grace-period=0', '--force');
     await until('another is the primary', WITHIN, async () => ((await primary()) ?? first) !== first);
-    await untilPaid();
+    await writer.untilPaid();
   } finally {
     await writer.end();
   }

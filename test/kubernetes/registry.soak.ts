@@ -4,9 +4,10 @@ import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { buildImages } from './support/cluster.ts';
-import { Community, isReady } from './support/community.ts';
+import { Community } from './support/community.ts';
 import { CONTROLLER_NAMESPACE, install, startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { startRegistry, type Registry } from './support/registry.ts';
+import { isReady } from './support/test-app.ts';
 
 const SECRET = 'registry';
 const REACTION = 60_000;

@@ -5,14 +5,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 
 const SERVERS = 3;
 const REPLICATION = { topology: 'replication', instances: SERVERS };
-
-const timeOf = ({ creationTimestamp = '' }: Pod['metadata']): number => Date.parse(creationTimestamp);
 
 describe('a database with several servers', () => {
   let holdfast: Holdfast;
@@ -33,12 +32,23 @@ describe('a database with several servers', () => {
 
   const nodeOf = ({ spec }: Pod): number => Number(spec.nodeName?.replace('node', ''));
 
+  async function restartWriters(): Promise<void> {
+    await writers.end();
+    // The next writers begin with the same ids.
+    await app.verb('database', 'shell', '-e', 'DELETE FROM written');
+    writers = await app.writers();
+    await writers.goOn();
+  }
+
   it('is created from a single server, whose data it keeps', (t) =>
     writers.outlast(t, async () => {
       await app.become(REPLICATION);
       const nodes = new Set((await app.pods()).map(nodeOf));
       assert.equal(nodes.size, SERVERS, 'each server is on a node of its own');
       assert.equal((await app.encrypted()).length, SERVERS, 'they speak with each other encrypted');
+      await app.says('FullyReplicated', 'True');
+      const read = await app.verb('database', 'shell', '--read', '--json', '-e', 'SELECT @@read_only AS r');
+      assert.equal(read, '{"rows":[{"r":1}]}\n');
     }));
 
   it('fails over when the node of the primary is switched off', (t) =>
@@ -47,6 +57,11 @@ describe('a database with several servers', () => {
       await holdfast.cluster.killNode(nodeOf(primary));
       await app.anotherPrimary(primary);
       await writers.goOn();
+      const dead = new RegExp(
+        `2 of 3 servers are ready \\(${primary.metadata.name}: node ${primary.spec.nodeName} does not answer`,
+      );
+      await app.says('FullyReplicated', 'False', dead);
+      await app.says('Ready', 'True', dead);
       await holdfast.cluster.reviveNode(nodeOf(primary));
       await app.well(SERVERS);
     }));
@@ -76,32 +91,42 @@ describe('a database with several servers', () => {
       await app.become(REPLICATION);
     }));
 
-  it('restarts its servers one at a time when they change, the primary last', (t) =>
-    writers.outlast(t, async () => {
-      const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
-      const last = (await app.primary()).metadata.name;
-      await app.become({ ...REPLICATION, memory: '40Mi' });
-      const pods = (await app.pods()).map(({ metadata }) => metadata);
-      assert.ok(pods.every(({ uid }) => !before.has(uid)));
-      const order = pods.toSorted((one, other) => timeOf(one) - timeOf(other));
-      assert.equal(order.at(-1)?.name, last);
-    }));
-
   it('rotates its passwords and its certificate while clients write', async (t) => {
     const before = await app.secrets();
     const since = performance.now();
-    await app.rotate();
+    await app.verb('database', 'rotate');
     await writers.goOn();
     t.diagnostic(`writes waited for ${writers.longestPause(since)} ms at most`);
     const after = await app.secrets();
     assert.deepEqual([...after.keys()].toSorted(), [...before.keys()].toSorted());
     for (const [key, value] of after) assert.notEqual(value, before.get(key), key);
-    await writers.end();
-    // The next writers begin with the same ids.
-    await app.verb('database', 'shell', '-e', 'DELETE FROM written');
-    writers = await app.writers();
-    await writers.goOn();
+    await restartWriters();
     await app.well(SERVERS);
+  });
+
+  it('stops when the volumes of the primary and the standby are lost, until the third server is named', async () => {
+    await writers.end();
+    const { primary, standby } = await app.well(SERVERS);
+    const pods = (await app.pods()).map(({ metadata }) => metadata);
+    const lost = pods.filter(({ name }) => name === primary || name === standby?.id);
+    const third = pods.find((pod) => !lost.includes(pod)) ?? assert.fail('there is no third server');
+    const { position } = await app.lease();
+    await app.until(
+      'the third server has had time for the last write',
+      async () => (await app.lease()).position !== position,
+    );
+    const { client } = holdfast;
+    for (const pod of lost)
+      await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, { ...pod, name: `data-${pod.name}` });
+    await Promise.all(lost.map((pod) => client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 })));
+    for (const type of ['DatabaseRedundant', 'Ready'])
+      for (const words of [`${standby?.id}: empty`, 'switchover --to'])
+        await app.says(type, 'False', new RegExp(words));
+    assert.match(await app.verb('database', 'switchover', '--to', third.name), /is the primary now/);
+    await app.well(SERVERS);
+    await app.ready();
+    assert.deepEqual(await writers.contradictions(), []);
+    await restartWriters();
   });
 
   it('changes to a single server, whichever is the primary', (t) =>

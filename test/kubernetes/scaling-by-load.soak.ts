@@ -1,13 +1,13 @@
 /** On a cluster, too, the number of instances follows users and requests. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import type { AppObject, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import type { Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { routerStates, tokenSecret } from '../../src/platform/kubernetes/routers/router-states.ts';
-import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { askAs } from '../routing/load.ts';
-import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { TestApp } from './support/test-app.ts';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 240_000;
@@ -16,7 +16,6 @@ const NAME = 'notes';
 const service = { image: 'localhost/notes:1', health: { ready: '/ready' }, stop: '1s' };
 const key = { header: 'x-user' };
 const SPEC = {
-  name: NAME,
   services: {
     notes: { ...service, stateful: { key, handoff: true }, instances: { min: 1, max: 2, sessions: 10 } },
     shelf: { ...service, stateful: { key }, instances: { min: 1, max: 2, sessions: 10 } },
@@ -34,44 +33,25 @@ const LOADS = {
 describe('autoscaling on a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
-  let space: TestNamespace;
+  let app: TestApp;
+  let host: string;
   before(async () => {
     holdfast = resources.use(await startHoldfast());
-    space = resources.use(await holdfast.namespace('scaling'));
+    app = resources.use(new TestApp(holdfast, await holdfast.namespace('scaling'), NAME));
+    await app.applySpec(SPEC);
+    await app.ready();
+    assert.deepEqual(
+      (await app.state()).services?.map(({ ready }) => ready),
+      [1, 1, 1],
+    );
+    host = new URL(await app.url()).hostname;
   });
   after(() => resources.disposeAsync());
 
-  const ready = async (): Promise<(number | undefined)[]> => {
-    const ref = { namespace: space.name, name: NAME };
-    const app = await holdfast.client.get<AppObject>(RESOURCE_TYPES.App, ref);
-    return ((app?.status as Status | undefined)?.services ?? []).map((service) => service.ready);
-  };
-
-  let host = '';
-  it('each service begins with one instance', async () => {
-    const metadata = { namespace: space.name, name: NAME };
-    await holdfast.client.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata,
-      spec: SPEC,
-    } as KubeObject);
-    await until('one of each is ready', WITHIN, async () => String(await ready()) === '1,1,1');
-    type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
-    const ref = { namespace: space.name, name: `${NAME}-router` };
-    host = ((await holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref)) ?? assert.fail()).spec
-      .clusterIP;
-  });
-
   /** @returns how to ask the routers how many instances of a service have had a request */
   async function serving(service: string): Promise<() => Promise<number>> {
-    const { name: namespace } = space;
-    const { items } = await holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, { namespace });
-    const secret = await holdfast.client.get<Secret>(RESOURCE_TYPES.Secret, {
-      namespace,
-      name: tokenSecret(NAME),
-    });
-    const routers = items.filter(({ metadata }) => metadata.name.startsWith(`${NAME}-router`));
+    const secret = await app.get<Secret>(RESOURCE_TYPES.Secret, tokenSecret(NAME));
+    const routers = await app.pods('router');
     return async () => {
       const states = await Promise.all(routers.map((router) => routerStates(routers, secret).state(router)));
       const servers = states.flatMap((state) => state?.services[service]?.servers ?? []);
@@ -100,26 +80,18 @@ describe('autoscaling on a cluster', () => {
     });
 
   const untilNoPods = (): Promise<void> =>
-    until('no instance is left', WITHIN, async () => {
-      const { items } = await holdfast.client.list(RESOURCE_TYPES.Pod, { namespace: space.name });
-      return items.length === 0;
-    });
+    until('no instance is left', WITHIN, async () => (await app.pods()).length === 0);
 
   it('instances of a deleted application do not wait for a handoff target', async () => {
-    await holdfast.client.remove(RESOURCE_TYPES.App, { namespace: space.name, name: NAME });
+    await holdfast.client.remove(RESOURCE_TYPES.App, { namespace: app.namespace, name: NAME });
     await untilNoPods();
   });
 
   it('neither do those of a deleted namespace, which outlives its pods', async () => {
     const services = { notes: { ...SPEC.services.notes, instances: { min: 2 } } };
-    const app = {
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      spec: { ...SPEC, services, routes: { '/': NAME } },
-    };
-    await holdfast.client.apply({ ...app, metadata: { namespace: space.name, name: NAME } });
-    await until('both are ready', WITHIN, async () => String(await ready()) === '2');
-    await holdfast.client.remove(RESOURCE_TYPES.Namespace, { name: space.name });
+    await app.applySpec({ services, routes: { '/': NAME } });
+    await app.ready();
+    await holdfast.client.remove(RESOURCE_TYPES.Namespace, { name: app.namespace });
     await untilNoPods();
   });
 });

@@ -6,7 +6,6 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { stringify } from 'yaml';
 import { until } from '../cluster/until.ts';
-import { AppFolder } from '../support/app-folder.ts';
 import { reportOf } from '../support/reports.ts';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
@@ -97,15 +96,9 @@ describe('the keys for third-party images, on a cluster', () => {
       path: PROGRAM.slice(1),
       text: program,
     });
-    const { name } = resources.use(await holdfast.namespace('keys'));
-    const options = {
-      files: { 'app.env': 'A="one two"\nB=file\n', 'web.ini': 'first' },
-      env: { KUBECONFIG: holdfast.cluster.kubeconfig },
-    };
-    app = new DeployedFolder(
-      holdfast,
-      resources.use(await AppFolder.create(stringify(SPEC, { aliasDuplicateObjects: false }), options)),
-      name,
+    const files = { 'app.env': 'A="one two"\nB=file\n', 'web.ini': 'first' };
+    app = resources.use(
+      await DeployedFolder.create(holdfast, 'keys', stringify(SPEC, { aliasDuplicateObjects: false }), files),
     );
     await app.kubectl('create', 'configmap', 'look', '--from-literal=THEME=dark');
     await app.must('deploy');

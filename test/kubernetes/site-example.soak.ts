@@ -11,14 +11,12 @@ import { exampleApp } from '../example/example-app.ts';
 import { PaymentLoad } from '../example/payment-load.ts';
 import { logIn } from '../example/session-load.ts';
 import { query } from '../machine-services/application-database.ts';
-import { AppFolder } from '../support/app-folder.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { APP_CHART_IMAGE, startHoldfast } from './support/holdfast.ts';
 
 test('every acknowledged payment is in the database and the ledger after both moves', async (t) => {
   await using holdfast = await startHoldfast();
-  const { kubeconfig } = holdfast.cluster;
-  await using s3 = await S3Server.start(/https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8'))?.[1]);
+  await using s3 = await S3Server.start(holdfast.host);
   await using machine = await exampleApp([
     ['# backup: { to: ./backups }', `backup: { ${inBucket(s3)}, secret: s3, site: {} }`],
     ['drain: 30s', 'drain: 30m'],
@@ -28,11 +26,9 @@ test('every acknowledged payment is in the database and the ledger after both mo
   await start(machine);
   const file = await readFile(join(machine.path, 'holdfast.yaml'), 'utf8');
   const files = { 'key.txt': await must(machine, 'backup', 'key') };
-  await using folder = await AppFolder.create(file, { files, env: { KUBECONFIG: kubeconfig } });
-  await using namespace = await holdfast.namespace('west');
-  const cluster = new DeployedFolder(holdfast, folder, namespace.name);
+  await using cluster = await DeployedFolder.create(holdfast, 'west', file, files);
   await cluster.kubectl('create', 'secret', 'generic', 's3', `--from-file=${machine.state.secrets}/s3`);
-  const install = ['install', 'community', 'charts/app', `--namespace=${namespace.name}`];
+  const install = ['install', 'community', 'charts/app', `--namespace=${cluster.namespace}`];
   const { code, output } = await holdfast.helm('helm4', install, {
     ...(parse(file) as object),
     global: { holdfast: { image: APP_CHART_IMAGE } },

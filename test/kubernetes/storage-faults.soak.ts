@@ -51,12 +51,6 @@ describe('the volume of a single server', () => {
     await assert.rejects(app.verb('database', 'status'), /ended with 1[^]*is empty/);
   });
 
-  it('is not initialised when the record is lost as well', async () => {
-    await kubectl('delete', 'configmap/ledger-database-record', `pod/${POD}`);
-    await app.until('the record is back', async () => (await record())?.epoch === 0);
-    await stalled();
-  });
-
   it('is initialised once that is accepted, and gets the migrations again', async () => {
     const job = (): Promise<string> => kubectl('get', 'jobs', '--output=jsonpath={.items[*].metadata.uid}');
     const earlier = await job();
@@ -64,15 +58,5 @@ describe('the volume of a single server', () => {
     await app.ready();
     await stamped();
     assert.ok(!['', earlier].includes(await job()));
-  });
-
-  it('starts afresh when the App was removed with its volume and its passwords', async () => {
-    const { history } = (await record()) ?? {};
-    await kubectl('delete', 'apps.holdfast.dev/ledger', '--cascade=foreground');
-    await kubectl('delete', 'pvc,secret', '--selector=holdfast.dev/app=ledger');
-    await app.apply({ topology: 'single' });
-    await app.ready();
-    await stamped();
-    assert.notEqual((await record())?.history, history);
   });
 });

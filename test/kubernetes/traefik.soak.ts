@@ -12,9 +12,10 @@ import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { cachedProgram } from '../cluster/programs.ts';
 import { startDaemon } from '../support/daemon.ts';
 import { startPebble, type Pebble } from '../support/pebble.ts';
-import { READY_WITHIN, type Community } from './support/community.ts';
+import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NOTES, smallApp } from './support/small-app.ts';
+import { READY_WITHIN } from './support/test-app.ts';
 
 /** The stream is silent for longer than Traefik's read timeout of 60 s. */
 const SERVER = `require('node:http').createServer(({ url, headers }, response) => {

@@ -1,6 +1,5 @@
 /** Backs volumes up on a cluster, and restores them. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { undoOf } from '../backup/file-server.ts';
 import { S3Server } from '../backup/s3-server.ts';
@@ -16,12 +15,10 @@ describe('the backups of volumes on a cluster', () => {
 
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
-    // Pods reach this machine at the address of the API server.
-    const [, host] = /https:\/\/([\d.]+):/.exec(await readFile(holdfast.cluster.kubeconfig, 'utf8')) ?? [];
-    const s3 = resources.use(await S3Server.start(host));
+    const s3 = resources.use(await S3Server.start(holdfast.host));
     const lines = `database: { topology: single, memory: 32Mi }\nbackup: { ${inBucket(s3)}, secret: s3, snapshots: '0 0 1 1 *' }`;
-    blog = resources.use(await Blog.create(holdfast, lines));
-    await blog.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 's3' }, stringData: s3.env });
+    blog = resources.use(await Blog.in(holdfast, 'volumes', lines));
+    await blog.setSecret('s3', s3.env);
     await blog.must('deploy');
     await blog.send('/first=1', 'PUT');
     await blog.send('/cache/memory=early', 'PUT');

@@ -27,7 +27,7 @@ describe('volumes on a cluster without a schedule for their snapshots', () => {
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
     const lines = 'database: { topology: single, memory: 32Mi }\nbackup: { to: ./backups }';
-    blog = resources.use(await Blog.create(holdfast, lines, 'followed'));
+    blog = resources.use(await Blog.in(holdfast, 'followed', lines));
     await blog.must('deploy');
     await untilArchived({ uploads: 0, 'data.1': 0 });
   });
@@ -38,21 +38,6 @@ describe('volumes on a cluster without a schedule for their snapshots', () => {
     await blog.send('/cache/first=1', 'PUT');
     await untilArchived({ uploads: 1, 'data.1': 1 });
     await blog.until('it is backed up', async () => (await blog.run('backup', 'status')).code === 0);
-  });
-
-  it('are restored beside their agents', async () => {
-    const { windows } = JSON.parse(await blog.must('backup', 'list', '--json')) as {
-      windows: { until: number }[];
-    };
-    await blog.send('/second=2', 'PUT');
-    const said = await blog.must(
-      'restore',
-      '--to',
-      new Date(windows.at(-1)?.until ?? 0).toISOString(),
-      '--yes',
-    );
-    assert.doesNotMatch(said, /warning/);
-    assert.deepEqual(await blog.files(), ['first=1', 'first=1']);
   });
 
   it('follow an instance that is drained from its node', async (t) => {

@@ -18,7 +18,9 @@ describe('the claims of volumes', () => {
   const allowExpansion = (allowVolumeExpansion: true | null): Promise<string> =>
     blog.kubectl('patch', 'storageclass/standard', '--patch', JSON.stringify({ allowVolumeExpansion }));
 
-  before(async () => void (blog = resources.use(await Blog.create(resources.use(await startHoldfast())))));
+  before(
+    async () => void (blog = resources.use(await Blog.in(resources.use(await startHoldfast()), 'claims'))),
+  );
   after(() => resources.disposeAsync());
 
   it('are refused on a class that cannot share, by deploy, by doctor and in the App', async (t) => {

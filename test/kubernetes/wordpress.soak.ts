@@ -6,7 +6,6 @@ import { after, before, describe, it } from 'node:test';
 import { buildWordPressImage } from '../cluster/images.ts';
 import { until } from '../cluster/until.ts';
 import { exampleFolder } from '../example/example-folder.ts';
-import { AppFolder } from '../support/app-folder.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 
@@ -51,13 +50,7 @@ describe('WordPress', () => {
       await exampleFolder('wordpress', { env: { KUBECONFIG: holdfast.cluster.kubeconfig } }),
     );
     blog = new DeployedFolder(holdfast, folder, name);
-    // The database and this test's way into the cluster stay on node 1, so that node 2 can be lost.
-    await holdfast.cluster.kubectl(['cordon', 'node2']);
-    try {
-      await blog.must('deploy');
-    } finally {
-      await holdfast.cluster.kubectl(['uncordon', 'node2']);
-    }
+    await blog.must('deploy');
     url = await blog.url('blog');
     const form = {
       weblog_title: 'Blog',
@@ -121,52 +114,19 @@ describe('WordPress', () => {
     );
   });
 
-  it('keeps it through the loss of a node', async () => {
-    assert.ok((await blog.select(WEB, '.items[*].spec.nodeName')).includes('node2'));
-    await holdfast.cluster.killNode(2);
-    try {
-      const readyOn = (): Promise<string[]> =>
-        blog.select(WEB, '.items[?(@.status.containerStatuses[0].ready==true)].spec.nodeName');
-      await until(
-        'two instances run on the other node',
-        WITHIN,
-        async () => (await readyOn()).filter((name) => name === 'node1').length === 2,
-      );
-      await until('the upload is served', WITHIN, () =>
-        assertServed().then(
-          () => true,
-          () => false,
-        ),
-      );
-    } catch (cause) {
-      const state = await holdfast.cluster.kubectl([
-        'get',
-        'pods,events',
-        '--all-namespaces',
-        '--output=wide',
-      ]);
-      throw new Error(state, { cause });
-    } finally {
-      await holdfast.cluster.reviveNode(2);
-    }
-  });
-
   it('names the keys for an image that runs as root, and runs it with the opt-in', async () => {
-    await using space = await holdfast.namespace('rooted');
-    await holdfast.cluster.kubectl([
-      'label',
-      '--overwrite',
-      'namespace',
-      space.name,
-      'pod-security.kubernetes.io/enforce=baseline',
-    ]);
     const yaml =
       'name: plain\nservices:\n  web: { image: "wordpress:6-apache", port: 80, health: { tcp: true }, instances: { min: 1 } }\nrouter: { instances: 1 }\n';
-    await using folder = await AppFolder.create(yaml, { env: { KUBECONFIG: holdfast.cluster.kubeconfig } });
-    const plain = new DeployedFolder(holdfast, folder, space.name);
+    await using plain = await DeployedFolder.create(holdfast, 'rooted', yaml);
+    await plain.kubectl(
+      'label',
+      '--overwrite',
+      'namespace/rooted',
+      'pod-security.kubernetes.io/enforce=baseline',
+    );
     await plain.must('deploy', '--no-wait');
     await plain.untilStatus('plain', /its image runs as root; set the service's `user` .* runAsRoot: true/);
-    await folder.edit('port: 80', 'port: 80, runAsRoot: true');
+    await plain.folder.edit('port: 80', 'port: 80, runAsRoot: true');
     await plain.must('deploy');
     assert.equal((await fetch(`${await plain.url('plain')}wp-includes/version.php`)).status, 200);
   });

@@ -1,11 +1,8 @@
 /** An application with a shared volume and a per-instance one, on a cluster of its own. */
-import assert from 'node:assert/strict';
 import { FILE_SERVER, filesAt } from '../../backup/file-server.ts';
 import { until } from '../../cluster/until.ts';
-import { AppFolder, type Result } from '../../support/app-folder.ts';
-import type { Holdfast, TestNamespace } from './holdfast.ts';
-
-const WITHIN = 180_000;
+import { DeployedFolder, WITHIN } from './deployed-folder.ts';
+import type { Holdfast } from './holdfast.ts';
 
 /** Holdfast does not know the user of `web`, just as it would not know the `USER` of an image. */
 function blogFile(more: string): string {
@@ -31,53 +28,20 @@ ${more}
 `;
 }
 
-export class Blog implements AsyncDisposable {
-  readonly holdfast: Holdfast;
-  readonly folder: AppFolder;
-  readonly #name: string;
-  #namespace: TestNamespace | undefined;
-
-  private constructor(holdfast: Holdfast, folder: AppFolder, namespace: string) {
-    [this.holdfast, this.folder, this.#name] = [holdfast, folder, namespace];
-  }
-
+export class Blog extends DeployedFolder {
   /** @param more further lines of its file */
-  static async create(holdfast: Holdfast, more = '', namespace = 'volumes'): Promise<Blog> {
-    const options = { files: { 'files.cjs': FILE_SERVER }, env: { KUBECONFIG: holdfast.cluster.kubeconfig } };
-    const blog = new Blog(holdfast, await AppFolder.create(blogFile(more), options), namespace);
-    await blog.emptyNamespace();
-    return blog;
-  }
-
-  async emptyNamespace(): Promise<void> {
-    this.#namespace = await this.holdfast.namespace(this.#name);
-    await this.kubectl(
+  static async in(holdfast: Holdfast, namespace: string, more = ''): Promise<Blog> {
+    const { folder } = await DeployedFolder.create(holdfast, namespace, blogFile(more), {
+      'files.cjs': FILE_SERVER,
+    });
+    const blog = new Blog(holdfast, folder, namespace);
+    await blog.kubectl(
       'label',
       '--overwrite',
-      `namespace/${this.#name}`,
+      `namespace/${namespace}`,
       'pod-security.kubernetes.io/enforce=baseline',
     );
-  }
-
-  run(...args: string[]): Promise<Result> {
-    return this.folder.run([...args, '--context', '.', '--namespace', this.#name], WITHIN);
-  }
-
-  async must(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run(...args);
-    if (code !== 0)
-      assert.fail(
-        `${args.join(' ')}: ${stdout}${stderr}${await this.kubectl('get', 'pods,pvc,jobs', '-o', 'wide')}`,
-      );
-    return stdout + stderr;
-  }
-
-  kubectl(...args: string[]): Promise<string> {
-    return this.holdfast.cluster.kubectl(['-n', this.#name, ...args]);
-  }
-
-  apply(object: object): Promise<string> {
-    return this.holdfast.cluster.kubectl(['-n', this.#name, 'apply', '-f', '-'], JSON.stringify(object));
+    return blog;
   }
 
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
@@ -106,10 +70,5 @@ export class Blog implements AsyncDisposable {
   /** Returns the files of both volumes. */
   async files(): Promise<string[]> {
     return [await this.send('/'), await this.send('/cache/')];
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.folder.dispose();
-    await this.#namespace?.[Symbol.asyncDispose]();
   }
 }

@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { ImageArchives } from '../../cluster/images.ts';
 import { cacheFolder, clusterFolder, runScript } from '../../cluster/run-script.ts';
 import { until } from '../../cluster/until.ts';
-import type { ImageArchives } from '../../cluster/images.ts';
 
 export {
   buildImages,
@@ -49,16 +49,10 @@ export interface TestCluster extends AsyncDisposable {
   /** Unplugs the network cable. */
   partitionNode(node: number): Promise<void>;
   healNode(node: number): Promise<void>;
-  /** Stops every process of the node: a hang. */
-  freezeNode(node: number): Promise<void>;
-  thawNode(node: number): Promise<void>;
   /** Stops the kubelet. Its containers keep running, but their state is no longer reported. */
   stopKubelet(node: number): Promise<void>;
   /** Starts another one; returns when the node is Ready. */
   startKubelet(node: number): Promise<void>;
-  /** Freezes Kubernetes' own controllers, so that no endpoint is updated and no pod is created. */
-  freezeControllers(): Promise<void>;
-  thawControllers(): Promise<void>;
   /** Stops it with Kubernetes' own controllers, which don't go on without it. */
   stopApiServer(): Promise<void>;
   /** Returns when it is ready. */
@@ -188,12 +182,8 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     enter: async (node, command) => void (await run(env, ['enter', String(node), ...command])),
     partitionNode: node('partition-node'),
     healNode: node('heal-node'),
-    freezeNode: node('freeze-node'),
-    thawNode: node('thaw-node'),
     stopKubelet: node('stop-kubelet'),
     startKubelet: node('start-kubelet'),
-    freezeControllers: async () => void (await run(env, ['freeze-controllers'])),
-    thawControllers: async () => void (await run(env, ['thaw-controllers'])),
     stopApiServer: async () => void (await run(env, ['stop-apiserver'])),
     startApiServer: async () => void (await run(env, ['start-apiserver'])),
     async replace(nodes) {
@@ -232,12 +222,8 @@ async function foreignCluster(context: string): Promise<TestCluster> {
     enter: refuse,
     partitionNode: refuse,
     healNode: refuse,
-    freezeNode: refuse,
-    thawNode: refuse,
     stopKubelet: refuse,
     startKubelet: refuse,
-    freezeControllers: refuse,
-    thawControllers: refuse,
     stopApiServer: refuse,
     startApiServer: refuse,
     replace: refuse,

@@ -1,6 +1,6 @@
 /** Finds the leading controller, and injects faults into controllers. Their processes are visible on this machine. */
 import { readFile } from 'node:fs/promises';
-import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../../cluster/until.ts';
 import { CONTROLLER_NAMESPACE, type Holdfast } from './holdfast.ts';
@@ -61,18 +61,6 @@ function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** Stops every process of a pod, as a machine that hangs does. Disposing lets it go on. */
-export async function freeze(pod: Pod): Promise<Disposable> {
-  const processes = await processesOf(pod);
-  if (processes.length === 0) throw new Error(`${pod.metadata.name} has no process on this machine`);
-  for (const { pid } of processes) signal(pid, 'SIGSTOP');
-  return {
-    [Symbol.dispose]: () => {
-      for (const { pid } of processes) signal(pid, 'SIGCONT');
-    },
-  };
-}
-
 /** CPU time of a pod's processes so far; ms. */
 export async function cpuTime(pod: Pod): Promise<number> {
   const stats = await Promise.all(
@@ -89,16 +77,4 @@ export async function cpuTime(pod: Pod): Promise<number> {
 /** The name of the pod that leads, once one does. */
 export async function someLeader(holdfast: Holdfast): Promise<string> {
   return successor(holdfast, '');
-}
-
-/** What a controller has written so far and writes from now on, until the signal is aborted. */
-export function followLog({ client }: Holdfast, pod: string, signal: AbortSignal): { text: string } {
-  const log = { text: '' };
-  const path = `${objectPath(RESOURCE_TYPES.Pod, { namespace: CONTROLLER_NAMESPACE, name: pod })}/log?follow=true`;
-  const read = async (): Promise<void> => {
-    for await (const chunk of client.stream(path, signal)) log.text += chunk.toString();
-  };
-  // It ends by the signal, or with the pod: what was read is what there is.
-  read().catch(() => undefined);
-  return log;
 }

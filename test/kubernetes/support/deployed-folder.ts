@@ -2,39 +2,82 @@
 import assert from 'node:assert/strict';
 import type { Status } from '../../../src/platform/status.ts';
 import { until } from '../../cluster/until.ts';
-import type { AppFolder, Result } from '../../support/app-folder.ts';
+import { AppFolder, type Result } from '../../support/app-folder.ts';
+import type { Files } from './community.ts';
 import type { Holdfast } from './holdfast.ts';
+import { removeNamespace } from './remove-namespace.ts';
 import { onCluster } from './shop-folder.ts';
 
 /** A timeout for a busy machine, in ms. */
 export const WITHIN = 180_000;
 
-export class DeployedFolder {
+export class DeployedFolder implements AsyncDisposable {
   readonly folder: AppFolder;
-  readonly #holdfast: Holdfast;
-  readonly #namespace: string;
+  readonly holdfast: Holdfast;
+  readonly namespace: string;
 
   /** @param folder must have the cluster's KUBECONFIG */
   constructor(holdfast: Holdfast, folder: AppFolder, namespace: string) {
     this.folder = folder;
-    this.#holdfast = holdfast;
-    this.#namespace = namespace;
+    this.holdfast = holdfast;
+    this.namespace = namespace;
+  }
+
+  /** Makes the folder and an empty namespace. */
+  static async create(
+    holdfast: Holdfast,
+    namespace: string,
+    yaml: string,
+    files: Files = {},
+  ): Promise<DeployedFolder> {
+    await holdfast.namespace(namespace);
+    const env = { KUBECONFIG: holdfast.cluster.kubeconfig };
+    return new DeployedFolder(holdfast, await AppFolder.create(yaml, { files, env }), namespace);
   }
 
   run(...args: string[]): Promise<Result> {
-    return onCluster(this.folder, this.#namespace, args);
+    return onCluster(this.folder, this.namespace, args);
   }
 
   /** Returns the output of a command that must succeed. */
   async must(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run(...args);
-    if (code !== 0)
-      assert.fail(`${args.join(' ')}: ${stdout}${stderr}${await this.kubectl('get', 'pods', '-o', 'wide')}`);
+    const { stdout, stderr } = await this.#succeed(args);
     return stdout + stderr;
   }
 
+  /** The same without stderr, for output that is parsed. */
+  async stdout(...args: string[]): Promise<string> {
+    return (await this.#succeed(args)).stdout;
+  }
+
+  async #succeed(args: readonly string[]): Promise<Result> {
+    const result = await this.run(...args);
+    if (result.code !== 0)
+      assert.fail(
+        `${args.join(' ')}: ${result.stdout}${result.stderr}${await this.kubectl('get', 'pods,pvc,jobs', '-o', 'wide')}`,
+      );
+    return result;
+  }
+
   kubectl(...args: string[]): Promise<string> {
-    return this.#holdfast.cluster.kubectl(['--namespace', this.#namespace, ...args]);
+    return this.holdfast.cluster.kubectl(['--namespace', this.namespace, ...args]);
+  }
+
+  apply(object: object): Promise<string> {
+    return this.holdfast.cluster.kubectl(
+      ['--namespace', this.namespace, 'apply', '-f', '-'],
+      JSON.stringify(object),
+    );
+  }
+
+  setSecret(name: string, stringData: object): Promise<string> {
+    return this.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData });
+  }
+
+  /** Waits until `holdfast PART status` succeeds, or `holdfast status` without a part. */
+  async untilHealthy(...part: string[]): Promise<void> {
+    const isHealthy = async (): Promise<boolean> => (await this.run(...part, 'status')).code === 0;
+    await until('it is healthy', WITHIN, isHealthy).catch(() => this.must(...part, 'status'));
   }
 
   /** Returns the values that a JSONPath selects. */
@@ -56,5 +99,11 @@ export class DeployedFolder {
   async url(app: string): Promise<string> {
     const [address] = await this.select(['service', `${app}-router`], '.spec.clusterIP');
     return `http://${address}/`;
+  }
+
+  /** Removes the folder and the namespace. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.folder.dispose();
+    await removeNamespace(this.holdfast.cluster, this.namespace);
   }
 }

@@ -5,11 +5,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename, dirname, join } from 'node:path';
-import { cacheFolder, repository } from '../../cluster/run-script.ts';
 import { kubeconfigConnection } from '../../../src/kube/config/kubeconfig.ts';
 import { KubeClient } from '../../../src/kube/kube-client.ts';
 import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Manifest } from '../../../src/platform/kubernetes/objects/manifest.ts';
+import { cacheFolder, repository } from '../../cluster/run-script.ts';
 import { buildImages, startCluster, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';
 
@@ -33,6 +33,8 @@ export interface Holdfast extends AsyncDisposable {
   readonly build: string;
   /** With an administrator's rights. */
   readonly client: KubeClient;
+  /** The address at which pods reach this machine. */
+  readonly host: string;
   /** Makes a namespace. Disposing removes it with all that is in it. */
   namespace(name: string): Promise<TestNamespace>;
   helm(version: HelmVersion, args: readonly string[], values?: object): Promise<HelmResult>;
@@ -98,6 +100,7 @@ function onCluster(cluster: TestCluster, client: KubeClient, build: string): Hol
     cluster,
     build,
     client,
+    host: new URL(client.server).hostname,
     namespace: (name) => makeNamespace(cluster, client, name),
     helm: (version, args, values) => runHelm({ version, args, values, kubeconfig: cluster.kubeconfig }),
     [Symbol.asyncDispose]: async () => {

@@ -91,3 +91,12 @@ export function durationOf(findings: readonly Finding[]): number {
 export function homesOf(sessions: readonly Session[]): Map<string, string> {
   return new Map(sessions.map(({ email, instance }) => [email, instance]));
 }
+
+/** Checks that members can log in and are answered. */
+export async function assertServes(app: Community): Promise<void> {
+  const url = await app.url();
+  await logInsWork(url);
+  await using load = await startLoad(url, crew(1, 20));
+  await everybodyAnswers(load);
+  await assertUnharmedIn(app, load);
+}

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { version } from '../../../src/base/own-build.ts';
+import { contentHash } from '../../cluster/images.ts';
 import { cacheFolder, clusterFolder, repository } from '../../cluster/run-script.ts';
 import { buildImages, startCluster, type ClusterOptions, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';
@@ -108,11 +109,24 @@ export async function newUser(
   return { cluster, folder, host: `${new URL(api).hostname}:5000`, env };
 }
 
+/** What the package is made from. */
+const PACKED =
+  'src bin charts images docs scripts README.md LICENSE CHANGELOG.md package.json package-lock.json tsconfig.json';
+/** Packs into the folder $1/$2, unless that exists, and removes the packages of other builds. */
+const PACK =
+  '[ -d "$1/$2" ] || { rm -rf "$1" && mkdir -p "$1/new" && npm pack --pack-destination="$1/new" && mv "$1/new" "$1/$2"; }';
+
+/** Installs this working copy's package, which is packed once for each content. */
 export async function installPackage(folder: string): Promise<void> {
   const { env } = process;
+  const cache = join(repository, 'node_modules/.cache/holdfast-package');
+  const hash = await contentHash(PACKED.split(' '));
   // Packing empties and rebuilds the checkout's `dist`, so test files that run side by side take turns.
-  const pack = ['flock', repository, 'npm', 'pack', `--pack-destination=${folder}`];
-  succeeded(await runProgram(pack, { cwd: repository, env }));
-  const install = ['npm', 'install', '--no-audit', '--prefer-offline', `./holdfast-${version()}.tgz`];
+  succeeded(
+    await runProgram(['flock', repository, 'sh', '-c', PACK, 'sh', cache, hash], { cwd: repository, env }),
+  );
+  const tarball = `holdfast-${version()}.tgz`;
+  await copyFile(join(cache, hash, tarball), join(folder, tarball));
+  const install = ['npm', 'install', '--no-audit', '--prefer-offline', `./${tarball}`];
   succeeded(await runProgram(install, { cwd: folder, env }));
 }

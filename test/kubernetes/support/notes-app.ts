@@ -1,17 +1,14 @@
 /** Runs the notes service, which uses session handoff, as an App in its own namespace, with helpers for tests. */
-import type { App } from '../../../src/app/model.ts';
-import { appFromData } from '../../../src/app/parse.ts';
 import { followPodLogs } from '../../../src/client/kubernetes/logs/pod-logs.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
+import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
 import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import type { AppObject, Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/state/overrides.ts';
+import type { Pod, ConfigMap } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { ServiceStatus } from '../../../src/platform/status.ts';
 import { isReplicated } from '../../../src/routing/handoff/replicated-table.ts';
 import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';
 import { until } from '../../cluster/until.ts';
-import { isReady } from './community.ts';
-import type { Holdfast, TestNamespace } from './holdfast.ts';
+import type { Holdfast } from './holdfast.ts';
+import { isReady, TestApp } from './test-app.ts';
 
 const NAME = 'notes';
 /** A service without handoff, whose new instances warm up. */
@@ -27,7 +24,6 @@ const EVEN = 0.499;
 
 /** As far as the spec of the tests goes. */
 const SPEC = {
-  name: NAME,
   services: {
     notes: {
       image: 'localhost/notes:1',
@@ -59,16 +55,14 @@ export interface WholeOptions {
 export class NotesApp implements AsyncDisposable {
   /** What the instances have written, a list for each container. */
   readonly lines = new Map<string, string[]>();
-  readonly #holdfast: Holdfast;
-  readonly #namespace: TestNamespace;
+  readonly #app: TestApp;
   readonly #over = new AbortController();
   readonly #followed: Promise<void>;
 
-  private constructor(holdfast: Holdfast, namespace: TestNamespace) {
-    this.#holdfast = holdfast;
-    this.#namespace = namespace;
-    this.#followed = followPodLogs(holdfast.client, {
-      selector: { namespace: namespace.name, labelSelector: SERVICE_LABEL },
+  private constructor(app: TestApp) {
+    this.#app = app;
+    this.#followed = followPodLogs(app.client, {
+      selector: { namespace: app.namespace, labelSelector: SERVICE_LABEL },
       wants: ({ part, container }) => part === NAME && container === NAME,
       count: 0,
       onLine: ({ id, text }) => this.lines.set(id, [...(this.lines.get(id) ?? []), text]),
@@ -78,90 +72,44 @@ export class NotesApp implements AsyncDisposable {
   }
 
   static async start(holdfast: Holdfast): Promise<NotesApp> {
-    const app = new NotesApp(holdfast, await holdfast.namespace('hand-over'));
-    await holdfast.client.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata: app.#ref,
-      spec: SPEC,
-    } as KubeObject);
+    const app = new NotesApp(new TestApp(holdfast, await holdfast.namespace('hand-over'), NAME));
+    await app.#app.applySpec(SPEC);
     await app.whole(2);
     return app;
   }
 
-  get #ref(): { namespace: string; name: string } {
-    return { namespace: this.#namespace.name, name: NAME };
-  }
-
   /** Address of the routers' Service. */
   async host(): Promise<string> {
-    type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
-    const ref = { ...this.#ref, name: `${NAME}-router` };
-    return (await this.#holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref))?.spec.clusterIP ?? '';
+    return new URL(await this.#app.url()).hostname;
   }
 
   /**
    * Picks one router, on the preferred node if possible, because a load balancer detects a dead router at its own pace.
    */
   async someRouter(preferred: string): Promise<{ readonly node: string; readonly host: string }> {
-    const ready = (await this.routers()).filter(isReady);
+    const ready = (await this.#app.pods('router')).filter(isReady);
     const { spec, status } = ready.find((pod) => pod.spec.nodeName === preferred) ?? ready[0] ?? {};
     return { node: spec?.nodeName ?? '', host: status?.podIP ?? '' };
   }
 
-  async routers(): Promise<readonly Pod[]> {
-    const options = { namespace: this.#namespace.name, labelSelector: 'app.kubernetes.io/name=router' };
-    return (await this.#holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, options)).items;
-  }
-
   async scale(count: number, service = NAME): Promise<void> {
-    await this.#wish((object, app) => scaleAnnotations(object, app, { [service]: count }));
+    await this.#app.scale({ [service]: count });
   }
 
   async restart(): Promise<void> {
-    await this.#wish((object, app) => restartAnnotations(object, app, NAME));
-  }
-
-  async #wish(
-    annotationsOf: (object: AppObject, app: App) => Readonly<Record<string, string>>,
-  ): Promise<void> {
-    const { client } = this.#holdfast;
-    const object = await client.get<AppObject>(RESOURCE_TYPES.App, this.#ref);
-    if (object === undefined) throw new Error('there is no App');
-    const annotations = annotationsOf(object, appFromData(object.spec));
-    await client.mergePatch(RESOURCE_TYPES.App, this.#ref, { metadata: { annotations } });
+    await this.#app.restart(NAME);
   }
 
   async service(wanted = NAME): Promise<ServiceStatus | undefined> {
-    const object = await this.#holdfast.client.get<AppObject>(RESOURCE_TYPES.App, this.#ref);
-    const services = object?.status?.['services'] as readonly ServiceStatus[] | undefined;
-    return services?.find(({ name }) => name === wanted);
+    return (await this.#app.state()).services?.find(({ name }) => name === wanted);
   }
 
-  async pods(service = NAME): Promise<readonly Pod[]> {
-    const options = { namespace: this.#namespace.name, labelSelector: `${SERVICE_LABEL}=${service}` };
-    return (await this.#holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, options)).items;
+  pods(service = NAME): Promise<readonly Pod[]> {
+    return this.#app.pods(service);
   }
 
-  /** One of these pods, by UID. @throws when none of them is there */
-  async podIn(uids: ReadonlySet<string>): Promise<Pod> {
-    return this.#podWhere((uid) => uids.has(uid));
-  }
-
-  /** One that is none of these. @throws when there is no other */
-  async podBeside(uids: ReadonlySet<string>): Promise<Pod> {
-    return this.#podWhere((uid) => !uids.has(uid));
-  }
-
-  async #podWhere(isMeant: (uid: string) => boolean): Promise<Pod> {
-    const found = (await this.pods()).find(({ metadata }) => isMeant(metadata.uid ?? ''));
-    if (found === undefined) throw new Error('there is no such pod');
-    return found;
-  }
-
-  async remove(pod: Pod): Promise<void> {
-    const ref = { ...this.#ref, name: pod.metadata.name };
-    await this.#holdfast.client.remove(RESOURCE_TYPES.Pod, ref, { gracePeriodSeconds: 0 });
+  remove({ metadata }: Pod): Promise<void> {
+    return this.#app.client.remove(RESOURCE_TYPES.Pod, metadata, { gracePeriodSeconds: 0 });
   }
 
   /** Counts the slots whose owner and backup owner are on the same node. */
@@ -171,11 +119,9 @@ export class NotesApp implements AsyncDisposable {
 
   /** Likewise for other places; `placeOf` says where a node is. */
   async slotsTogether(placeOf: (node: string) => string | undefined): Promise<number> {
-    type ConfigMap = KubeObject & { readonly data?: Readonly<Record<string, string>> };
-    const ref = { ...this.#ref, name: namesOf(NAME).owners(NAME) };
     const [pods, map] = await Promise.all([
       this.pods(),
-      this.#holdfast.client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ref),
+      this.#app.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, namesOf(NAME).owners(NAME)),
     ]);
     const nodes = new Map(pods.map(({ metadata, spec }) => [metadata.name, placeOf(spec.nodeName ?? '')]));
     const table = decodeStoredText(map?.data?.[TABLE_KEY] ?? '');
@@ -202,7 +148,6 @@ export class NotesApp implements AsyncDisposable {
 
   /** Waits until there are so many, all of them own a share, and every slot is at two of them. */
   async whole(count: number, { without = new Set(), lost }: WholeOptions = {}): Promise<void> {
-    let seen: unknown;
     const isWhole = async (): Promise<boolean> => {
       const [all, service] = await Promise.all([this.pods(), this.service()]);
       const pods = all.filter(({ spec }) => lost === undefined || spec.nodeName !== lost);
@@ -210,7 +155,6 @@ export class NotesApp implements AsyncDisposable {
         ({ state, node }) => lost === undefined || (state !== 'dead' && node !== lost),
       );
       const { alone, incomplete } = service?.copies ?? {};
-      seen = { pods: pods.map(({ metadata }) => metadata.name), service };
       return (
         pods.length === count &&
         pods.every((pod) => isReady(pod) && !without.has(pod.metadata.uid ?? '')) &&
@@ -220,17 +164,13 @@ export class NotesApp implements AsyncDisposable {
         incomplete === 0
       );
     };
-    try {
-      await until(`${count} instances have everything twice`, WHOLE_WITHIN, isWhole);
-    } catch (cause) {
-      throw new Error(`${String(cause)}\n${JSON.stringify(seen, undefined, 1)}`, { cause });
-    }
+    await this.#app.until(`${count} instances have everything twice`, WHOLE_WITHIN, isWhole);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const service of [NAME, SHELF]) for (const pod of await this.pods(service)) await this.remove(pod);
     this.#over.abort();
     await this.#followed;
-    await this.#namespace[Symbol.asyncDispose]();
+    await this.#app.end();
   }
 }

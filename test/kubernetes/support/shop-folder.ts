@@ -1,12 +1,13 @@
 /** The example as an application of its own: its migrations are files beside it, and instances leave quickly. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { AppFolder, type Result } from '../../support/app-folder.ts';
 import type { TestCluster } from './cluster.ts';
+import { exampleMigrations } from './community.ts';
 
 const example = new URL('../../../examples/community/', import.meta.url);
 
-/** The longest that a command may take, which is a release whose instances never become ready, in ms. */
-const VERB_TIMEOUT_MS = 180_000;
+/** The longest that a command may take, which is a restore, in ms. */
+const VERB_TIMEOUT_MS = 300_000;
 
 /** Returns a folder in which commands act on the cluster. */
 export async function shopFolder(
@@ -18,16 +19,9 @@ export async function shopFolder(
     .replace(/\n +image: localhost\/community\/migrations.*/, '')
     .replaceAll('start: 30s', 'start: 15s')
     .replace('drain: 30s', 'drain: 5s');
-  return AppFolder.create(yaml, { files: await migrations(), env: { ...env, KUBECONFIG: kubeconfig } });
-}
-
-async function migrations(): Promise<Record<string, string>> {
-  const folder = new URL('migrations/', example);
-  const files = (await readdir(folder)).map(async (file) => [
-    `migrations/${file}`,
-    await readFile(new URL(file, folder), 'utf8'),
-  ]);
-  return Object.fromEntries((await Promise.all(files)) as [string, string][]);
+  const migrations = Object.entries(await exampleMigrations());
+  const files = Object.fromEntries(migrations.map(([name, sql]) => [`migrations/${name}`, sql]));
+  return AppFolder.create(yaml, { files, env: { ...env, KUBECONFIG: kubeconfig } });
 }
 
 /** Runs a command on the cluster, in a namespace. */

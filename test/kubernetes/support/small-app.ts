@@ -30,19 +30,6 @@ function replacing(parts: object): Change {
   return (spec) => Object.assign(spec, structuredClone(parts));
 }
 
-/** Waits until a condition has this status, and a message that matches. */
-export async function says(
-  app: Community,
-  type: string,
-  status: 'True' | 'False',
-  pattern = /./,
-): Promise<void> {
-  await app.until(`${type} is ${status}: ${String(pattern)}`, 180_000, async () => {
-    const condition = await app.condition(type);
-    return condition?.status === status && pattern.test(condition.message ?? '');
-  });
-}
-
 export async function warnsOfLostSessions(app: Community): Promise<void> {
   await app.until('a Warning reports the lost sessions', 120_000, async () =>
     (await app.events()).some(({ type, reason }) => type === 'Warning' && reason === 'SessionsLost'),

@@ -1,11 +1,8 @@
 /** Captures an application's objects in a form that can be compared over time and between namespaces. */
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
-import { Informer } from '../../../src/kube/watch/informer.ts';
 import { OWNED_KINDS } from '../../../src/platform/kubernetes/cluster-view.ts';
 import { RECORD_KEY } from '../../../src/platform/kubernetes/objects/database-objects.ts';
-import type { Secret } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { Community } from './community.ts';
-import type { Holdfast } from './holdfast.ts';
 
 const APP = 'holdfast.dev/app=community';
 
@@ -71,24 +68,4 @@ function contentOf(object: KubeObject, namespace: string): unknown {
     LOOSE_KEYS.has(key) || LOOSE_ANNOTATIONS.test(key) ? undefined : value,
   );
   return JSON.parse(text.replaceAll(namespace, 'NAMESPACE'));
-}
-
-export interface SecretWatch {
-  /** Every content that each Secret of the namespace has had. */
-  readonly contents: ReadonlyMap<string, ReadonlySet<string>>;
-  end(): void;
-}
-
-/** Sees every change of the Secrets that the application must keep. */
-export function watchSecrets({ client }: Holdfast, namespace: string): SecretWatch {
-  const contents = new Map<string, Set<string>>();
-  const ending = new AbortController();
-  const options = { type: RESOURCE_TYPES.Secret, namespace, labelSelector: APP, random: Math.random };
-  const informer = new Informer<Secret>(client, { ...options, onError: () => undefined });
-  informer.onChange((key, secret) => {
-    const known = contents.get(key) ?? new Set<string>();
-    contents.set(key, known.add(JSON.stringify(secret?.data)));
-  });
-  void informer.start(ending.signal);
-  return { contents, end: () => ending.abort() };
 }

@@ -2,12 +2,14 @@
  * A member who pays another repeatedly, with a unique key for each payment. Afterwards it is known which payments were
  * acknowledged, and whether each exists exactly once.
  */
+import { until } from '../../cluster/until.ts';
 import { logIn } from '../../example/session-load.ts';
-import { PASSWORD } from './members.ts';
 import { LoadLoop } from '../../support/load-loop.ts';
+import { PASSWORD } from './members.ts';
 
 const PAUSE_MS = 50;
 const ANSWER_WITHIN_MS = 2_000;
+const PAID_WITHIN_MS = 180_000;
 
 export class Writer extends LoadLoop {
   /** Keys of the payments that were acknowledged. */
@@ -35,6 +37,14 @@ export class Writer extends LoadLoop {
   static async start(url: string, from: string, to: string): Promise<Writer> {
     const [session] = await logIn(url, [from], PASSWORD);
     return new Writer(url, session?.token ?? '', to);
+  }
+
+  /** Waits for a dozen more acknowledged payments. */
+  untilPaid(): Promise<void> {
+    const count = this.acknowledged.length + 12;
+    return until('payments are made', PAID_WITHIN_MS, () =>
+      Promise.resolve(this.acknowledged.length >= count),
+    );
   }
 
   async #pay(url: string, token: string, body: object, key: string): Promise<boolean> {
