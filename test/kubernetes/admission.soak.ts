@@ -77,7 +77,7 @@ describe('an application that admission controllers mutate', () => {
     holdfast = resources.use(await startHoldfast());
     app = resources.use(await Community.in(holdfast, NAMESPACE, await migrationsWithMembers()));
     const rule = { apiVersions: ['v1'], operations: ['CREATE', 'UPDATE'] };
-    const admission = await changeOnAdmission(holdfast.cluster, {
+    const admission = await changeOnAdmission(holdfast, {
       name: 'policy',
       namespace: NAMESPACE,
       rules: [

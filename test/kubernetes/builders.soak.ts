@@ -36,7 +36,7 @@ describe('deploy builds and pushes', () => {
     holdfast = resources.use(await startHoldfast({ nodes: 1 }));
     home = await mkdtemp(join(tmpdir(), 'holdfast-builders-'));
     resources.defer(() => rm(home, { recursive: true, force: true }));
-    registry = `${new URL(holdfast.client.server).hostname}:5000`;
+    registry = `${holdfast.host}:5000`;
     resources.use(await startDistribution(registry, home, { hasLogin: false }));
     const push = [join(clusterFolder, 'buildah'), 'push', '--tls-verify=false', NODE, `${registry}/base:1`];
     succeeded(await runProgram(push, { cwd: home, env: process.env }));

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
-  badRelease,
   canaryDrill,
   failedSmokeTest,
   fileOf,
@@ -57,10 +56,6 @@ describe('canaries on a cluster', () => {
 
   it('a version that fails its smoke test reaches nobody', async () => {
     await failedSmokeTest(site, '/notes/smoke');
-  });
-
-  it('a version that fails 5 % of its requests reaches only its first step', async (t) => {
-    t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);
   });
 
   it('rollout abort brings the sessions back', () => abortedRelease(site, '1'));

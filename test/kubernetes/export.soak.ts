@@ -34,7 +34,7 @@ describe('an exported chart on a cluster', () => {
     holdfast = resources.use(await startHoldfast());
     const { login, holdfast: program } = await buildImages();
     // A node reports an image under one of the names that it was pulled by, so other tests must use the same.
-    const registry = resources.use(await startRegistry(holdfast.cluster, { login, holdfast: program }));
+    const registry = resources.use(await startRegistry(holdfast, { login, holdfast: program }));
     resources.defer(() => install(holdfast));
     resources.use(await holdfast.namespace(NAMESPACE));
     for (const namespace of [CONTROLLER_NAMESPACE, NAMESPACE])

@@ -28,7 +28,7 @@ describe('an application whose images need a login', () => {
     holdfast = resources.use(await startHoldfast());
     const { login, community, migrations, holdfast: program, database } = await buildImages();
     registry = resources.use(
-      await startRegistry(holdfast.cluster, { login, community, migrations, holdfast: program, database }),
+      await startRegistry(holdfast, { login, community, migrations, holdfast: program, database }),
     );
     app = resources.use(await Community.in(holdfast, 'registry'));
     for (const namespace of [CONTROLLER_NAMESPACE, app.namespace])

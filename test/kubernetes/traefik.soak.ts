@@ -45,8 +45,8 @@ describe('behind Traefik', { concurrency: true }, () => {
 
   before(async () => {
     holdfast = resources.use(await startHoldfast({ nodes: 1 }));
-    const { cluster, client } = holdfast;
-    address = new URL(client.server).hostname;
+    const { cluster } = holdfast;
+    address = holdfast.host;
     const certManager = await cachedProgram('cert-manager');
     await install('-f', await cachedProgram('gateway-crds'), '-f', join(certManager, 'crds'));
     await cluster.load([join(certManager, 'acmesolver.tar')]);

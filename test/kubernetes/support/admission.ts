@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import { makeCertificate } from '../../support/certificates.ts';
-import type { TestCluster } from './cluster.ts';
+import type { Holdfast } from './holdfast.ts';
 
 export interface AdmissionOptions {
   /** Also the name of the webhook's configuration. */
@@ -26,11 +26,9 @@ interface Review {
 
 /** From now on, until it is disposed, the API server stores what `change` makes of the objects of a namespace. */
 export async function changeOnAdmission(
-  cluster: TestCluster,
+  { cluster, host }: Holdfast,
   { name, namespace, rules, change }: AdmissionOptions,
 ): Promise<AsyncDisposable> {
-  const host = new URL(await cluster.kubectl(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']))
-    .hostname;
   const { certificate, key } = await makeCertificate(name, { names: `IP:${host}` });
   const server = createServer({ cert: certificate, key }, (request, response) => {
     void json(request).then((review) => {

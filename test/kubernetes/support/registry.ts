@@ -10,7 +10,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runScript } from '../../cluster/run-script.ts';
-import type { TestCluster } from './cluster.ts';
+import type { Holdfast } from './holdfast.ts';
 
 /** The nodes speak HTTP with this one port of the machine; see test/cluster/lib/node.sh. */
 const PORT = 5000;
@@ -25,25 +25,19 @@ export interface Registry extends AsyncDisposable {
   readonly host: string;
   /** What a Secret of type `kubernetes.io/dockerconfigjson` has to hold. */
   readonly login: string;
-  /** Paths that were asked for without the login. */
-  readonly refused: readonly string[];
 }
 
 /** @param images OCI archives by the names that their images have there, without a tag: any tag is this one */
 export async function startRegistry(
-  cluster: TestCluster,
+  { host: hostname }: Holdfast,
   images: Readonly<Record<string, string>>,
 ): Promise<Registry> {
-  const server = await cluster.kubectl(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
-  const { hostname } = new URL(server);
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-registry-'));
   const manifests = new Map<string, string>();
   for (const [name, archive] of Object.entries(images)) manifests.set(name, await unpacked(archive, folder));
-  const refused: string[] = [];
   const http = createServer((request, response) => {
     if (request.headers.authorization === `Basic ${LOGIN}`)
       return void answer(request, response, { folder, manifests });
-    if (request.url !== '/v2/') refused.push(request.url ?? '');
     response.writeHead(401, { 'www-authenticate': 'Basic realm="holdfast-test"' }).end();
   }).listen(PORT, hostname);
   await once(http, 'listening');
@@ -51,7 +45,6 @@ export async function startRegistry(
   return {
     host,
     login: JSON.stringify({ auths: { [host]: { username: USER, password: PASSWORD, auth: LOGIN } } }),
-    refused,
     [Symbol.asyncDispose]: async () => {
       http.close();
       http.closeAllConnections();
