@@ -9,7 +9,7 @@ export const UNREPORTED = '0.1.0 or 0.2.0';
 const OLDEST_RUNNING = '0.4.0';
 
 /** What to do about an older one on a machine. */
-export const UPGRADE_STEP = `run holdfast up with Holdfast ${OLDEST_RUNNING} first, or holdfast down with the version that started the application`;
+export const UPGRADE_STEP = `on this machine, run holdfast up with Holdfast ${OLDEST_RUNNING} first, or holdfast down with the version that started the application`;
 
 function isTooOld(version: string): boolean {
   return version === UNREPORTED || compareVersions(version, OLDEST_RUNNING) < 0;

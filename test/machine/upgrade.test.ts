@@ -107,7 +107,7 @@ test('a running application from before 0.4.0 is refused with the step to take, 
   assert.equal(code, 2);
   assert.match(
     stderr,
-    /is Holdfast 0\.3\.0.*cannot upgrade it in place: run holdfast up with Holdfast 0\.4\.0 first/,
+    /is Holdfast 0\.3\.0.*cannot upgrade it in place: on this machine, run holdfast up with Holdfast 0\.4\.0 first/,
   );
   assert.deepEqual(app.pids(), before);
   assert.equal((await controllerBuild(controlSocket(app.state)))?.version, '0.3.0');

@@ -112,6 +112,6 @@ test("a file's last green run gives its duration, also after an interrupted writ
 test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {
   const of = (file: string): Downloads => downloadsOf([`test/${file}`], textOf);
   assert.ok(of('database/settings-catalog.soak.ts').calls('newerMariadb'));
-  assert.ok(!of('migration/second-series.test.ts').calls('newerMariadb'));
+  assert.ok(!of('migration/second-series.soak.ts').calls('newerMariadb'));
   assert.deepEqual(of('life-cycle/life.test.ts').programs, ['versitygw']);
 });

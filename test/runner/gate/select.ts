@@ -7,7 +7,6 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
   ARCHIVE_STORIES: [5, 25],
   AWAY_SECONDS: [8, 30],
   BACKFILL_KILLS: [3, 20],
-  CONNECTION_CUTS: [4, 20],
   CONTROLLER_FAULTS: [1_500, 10_000],
   CONTROLLER_KILLS: [2, 10],
   CUTS: [4, 8],
@@ -18,13 +17,13 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
   GALERA_ROUNDS: [3, 10],
   KEYS: [600, 20_000],
   KILLS: [8, 60],
+  LEDGER_ROUNDS: [2, 15],
   LIFE_DECKS: [1, 2],
   MIGRATION_FAILOVERS: [1, 2],
-  MIGRATORS: [2, 10],
   POWER_CUTS: [3, 5],
   RANDOM_CHANGE_ROUNDS: [1, 2],
   RECORDED_CHANGES: [2, 400],
-  RESTORES: [4, 8],
+  RESTORES: [2, 8],
   RUNS: [50, 200],
   SECOND_SERIES_KILLS: [4, 20],
   SESSIONS: [500, 5_000],
@@ -35,9 +34,9 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
   TOPOLOGY_CHANGES: [2, 4],
 };
 
-/** These test other people's programs, or the test cluster itself, which a change of Holdfast rarely affects. */
+/** These test other people's programs or the test cluster itself, which a change of Holdfast rarely affects, or are benchmarks. */
 const NIGHTLY =
-  /^test\/(cluster\/|kubernetes\/(builders|traefik|prometheus-operator)\.|.*(newer-series|second-series|second-server|newer-haproxy|real-servers|experiment)\.)/;
+  /^test\/(cluster\/|kubernetes\/(builders|traefik|prometheus-operator)\.|.*(newer-series|second-series|newer-haproxy|real-servers|experiment|scaling-time|settings-catalog|import-wordpress|corpus|differential)\.)/;
 
 /** @param env a count that is set there wins */
 export function countsOf(isNightly: boolean, env: NodeJS.ProcessEnv): Record<string, string> {
