@@ -2,6 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { errorCode, UserError } from '../base/errors.ts';
+import { isMissing } from '../base/files.ts';
 
 export const APP_FILE_NAME = 'holdfast.yaml';
 
@@ -55,7 +56,7 @@ async function isFile(path: string): Promise<boolean> {
   } catch (error) {
     // Only a missing file continues the search upward. Skipping an unreadable folder could select the wrong
     // application.
-    if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return false;
+    if (isMissing(error)) return false;
     throw new UserError(`${path} cannot be accessed (${codeOf(error)}).`, { cause: error });
   }
 }

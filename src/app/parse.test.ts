@@ -572,18 +572,8 @@ test('only several servers have a failover timeout, from 1s to 60s', () => {
 });
 
 test('the unbuilt ledger store has its own message', () => {
-  const cases: [text: string, path: string, word: string][] = [
-    [
-      withTop('database: { topology: single }\nledger: { store: jetstream }'),
-      'ledger.store',
-      '`jetstream` is not built yet: use `database`',
-    ],
-  ];
-  for (const [text, path, word] of cases) {
-    const problems = problemsOf(text);
-    assert.equal(problems.length, 1, problems.join('\n'));
-    assert.ok(problems[0]?.includes(`  ${path}: \``) && problems[0].includes(word), problems[0]);
-  }
+  const problems = problemsOf(withTop('database: { topology: single }', 'ledger: { store: jetstream }'));
+  assert.match(problems.join('\n'), /^\S+  ledger\.store: `jetstream` is not built yet: use `database`.*$/);
 });
 
 test('no message shows the value of a variable or a URL', () => {

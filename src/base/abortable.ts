@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 /**
  * Waits for a promise that takes no signal, but only until the signal is aborted.
  * @throws the signal's reason
@@ -12,4 +13,8 @@ export async function abortable<T>(done: Promise<T>, signal: AbortSignal): Promi
   } finally {
     signal.removeEventListener('abort', giveUp);
   }
+}
+
+export async function untilAborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await once(signal, 'abort');
 }

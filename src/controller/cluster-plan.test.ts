@@ -8,6 +8,7 @@ import type {
   RolloutObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
+import { sampleInstance } from '../platform/sample-observations.ts';
 import { componentOfStep } from '../platform/step.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
@@ -40,23 +41,7 @@ const TWO: ResolvedApp = {
 };
 
 function instance(id: string, over: Partial<InstanceObservation> = {}): InstanceObservation {
-  return {
-    id,
-    service: 'login',
-    ordinal: 1,
-    incarnation: 'i',
-    template: 'l1',
-    state: 'ready',
-    since: 0,
-    startedAt: 0,
-    host: '10.0.0.1',
-    port: 8080,
-    failures: 0,
-    hung: false,
-    signalled: false,
-    failed: false,
-    ...over,
-  };
+  return sampleInstance(id, { service: 'login', template: 'l1', ...over });
 }
 
 const COMPLETE: RolloutObservation = { state: 'complete', replicas: 2 };

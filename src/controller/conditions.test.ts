@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
-import * as fc from 'fast-check';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import { OUTAGE } from '../../test/support/statuses.ts';
+import { BARE_STATUS } from '../platform/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { conditionsOf } from './conditions.ts';
 import type { ReconcileResult } from './reconcile.ts';
 import type { StatusCondition } from './status-condition.ts';
 
 const READY: Status = {
-  name: 'shop',
-  url: null,
-  state: 'ready',
-  services: [],
+  ...BARE_STATUS,
   database: { topology: 'single', state: 'ready' },
   migrations: { state: 'applied', applied: 1, pending: 0 },
-  router: { state: 'ready' },
-  waiting: [],
 };
 const WAITING: Status = {
   ...READY,

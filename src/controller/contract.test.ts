@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import * as fc from 'fast-check';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import { appFromData } from '../app/parse.ts';
 import type {
   ContractObservation,
@@ -10,6 +10,7 @@ import type {
   Observation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
+import { sampleInstance } from '../platform/sample-observations.ts';
 import {
   announcedContract,
   contractBlocker,
@@ -46,9 +47,7 @@ function instance(
   template: string,
   over: Partial<InstanceObservation> = {},
 ): InstanceObservation {
-  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
-  const place = { host: '127.0.0.1', port: 1, incarnation: id, ordinal: 1 };
-  return { id, service: 'pages', template, state: 'ready', ...times, ...place, ...over };
+  return sampleInstance(id, { template, ...over });
 }
 
 const NEW = [instance('pages-3', 'p2'), instance('pages-4', 'p2')];

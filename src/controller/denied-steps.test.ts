@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { App } from '../app/model.ts';
 import { parseApp } from '../app/parse.ts';
-import type { ObjectObservation, Observation } from '../platform/observation.ts';
+import type { ObjectObservation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
+import { sampleObservation } from '../platform/sample-observations.ts';
 import type { ClusterStep, ReleaseStep, UpkeepStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
-import { reconcile, type ReconcileResult, type ReconcileInput } from './reconcile.ts';
+import { reconcile, type ReconcileInput, type ReconcileResult } from './reconcile.ts';
 
 const APP = parseApp(
   'name: shop\nservices:\n  web: { image: web:1 }\n  pay: { image: pay:1 }\nroutes: { /: web }\n',
@@ -97,12 +98,7 @@ const missing = (part: string, kind: string): ObjectObservation => ({
   state: 'missing',
 });
 
-const OBSERVED: Observation = {
-  now: 0,
-  database: { state: 'none' },
-  migrations: { state: 'none', applied: 0, pending: 0 },
-  instances: [],
-  router: { state: 'ready', since: 0, backends: {} },
+const OBSERVED = sampleObservation({
   objects: [missing('web', 'Deployment'), missing('web', 'Service'), missing('pay', 'Deployment')],
   rollouts: {},
-};
+});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
-import type { InstanceObservation, Observation } from '../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../platform/sample-observations.ts';
 import { STABILIZATION_WINDOW_MS } from '../scaling/autoscaler.ts';
 import type { Desired } from './desired.ts';
 import { LoadScaling } from './load-scaling.ts';
@@ -12,13 +12,6 @@ const app = parseApp(
 );
 const active = { app, templates: { web: 'new' }, structure: 's' };
 
-function instance(template: string, ordinal: number): InstanceObservation {
-  const id = `web-${ordinal}`;
-  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
-  const place = { host: '127.0.0.1', port: 1, template, incarnation: id };
-  return { id, service: 'web', ordinal, state: 'ready', ...times, ...place };
-}
-
 /** The first other number that three instances without any request are to have, within twice the calm time. */
 function numberAfterCalm(
   latest: Desired['latest'],
@@ -26,16 +19,10 @@ function numberAfterCalm(
   more: Pick<Desired, 'refused'> = {},
 ): number | undefined {
   const scaling = new LoadScaling();
-  const instances = templates.map(instance);
+  const instances = templates.map((template, ordinal) => sampleInstance(`web-${ordinal}`, { template }));
   for (let at = 0; at <= 2 * STABILIZATION_WINDOW_MS; at += 5_000) {
-    const observed: Observation = {
-      now: at,
-      instances,
-      load: { at, instances: new Map(instances.map(({ id }) => [id, { requests: 0 }])) },
-      database: { state: 'none' },
-      migrations: { state: 'none', applied: 0, pending: 0 },
-      router: { state: 'ready', since: 0, backends: {} },
-    };
+    const load = { at, instances: new Map(instances.map(({ id }) => [id, { requests: 0 }])) };
+    const observed = sampleObservation({ now: at, instances, load });
     const change = scaling.follow({ latest, active, scale: { web: 3 }, ...more }, observed)['web'];
     if (change !== undefined) return change.count;
   }

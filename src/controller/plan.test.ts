@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { test, mock } from 'node:test';
+import { mock, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../app/parse.ts';
+import { withCanaries } from '../platform/canary-routing.ts';
 import type {
   BackendObservation,
   InstanceObservation,
@@ -10,18 +11,18 @@ import type {
   RouterObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { componentOfStep, type AdmitStep, type MachineStep, type CanaryStep } from '../platform/step.ts';
-import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
+import { sampleInstance } from '../platform/sample-observations.ts';
+import { componentOfStep, type AdmitStep, type CanaryStep, type MachineStep } from '../platform/step.ts';
 import { SLOTS } from '../protocol/slot.ts';
+import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
+import { drillCanary } from '../scaling/canary/drill-canary.ts';
+import { CanaryWatch } from './canary-watch.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
-import { isSettled, MACHINE_PHASES, plan } from './plan.ts';
-import { drillCanary } from '../scaling/canary/drill-canary.ts';
 import { planOwners } from './phases/owners.ts';
-import { CanaryWatch } from './canary-watch.ts';
-import { withCanaries } from '../platform/canary-routing.ts';
+import { isSettled, MACHINE_PHASES, plan } from './plan.ts';
 
 const app = parseApp(
   `name: test
@@ -64,10 +65,12 @@ function input(
   return { desired: { latest, active: latest, scale: {}, ...over }, observed, tables };
 }
 
+function stepsOf(from: PhaseInput): (AdmitStep | CanaryStep | MachineStep)[] {
+  return plan(MACHINE_PHASES, from).flatMap((phase) => phase.steps);
+}
+
 function kinds(from: PhaseInput): string[] {
-  return plan(MACHINE_PHASES, from).flatMap((phase) =>
-    phase.steps.map((step) => `${step.kind} ${componentOfStep(step)}`),
-  );
+  return stepsOf(from).map((step) => `${step.kind} ${componentOfStep(step)}`);
 }
 
 test('at first only the database is started', () => {
@@ -172,12 +175,7 @@ test('a site runs migrations and instances only as the primary one, and keeps it
   const active = { ...latest, app: { ...app, backup } };
   const steps = (site: { role: string; state?: string }, replica?: Desired['replica']): string[] => {
     const observed = observation({ backup: { state: 'ready', to: '', site } });
-    const planned = plan(
-      MACHINE_PHASES,
-      input(observed, { active, latest: { ...active, migrationSet: 'set2' }, replica }),
-    );
-    return planned
-      .flatMap((phase) => phase.steps)
+    return stepsOf(input(observed, { active, latest: { ...active, migrationSet: 'set2' }, replica }))
       .filter(({ kind }) => kind !== 'start-router')
       .map((step) => (step.kind === 'admit' && step.isRoleOnly === true ? 'role' : step.kind));
   };
@@ -212,10 +210,7 @@ test('an unresponsive instance keeps its users; a dead one loses them at once', 
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, table.epoch);
   const published = (state: InstanceObservation['state']): OwnerTable | undefined => {
     const instances = [instance('login', 1, state), instance('login', 2, 'ready')];
-    const steps = plan(
-      MACHINE_PHASES,
-      input(observation({ router, instances }), {}, { login: table }),
-    ).flatMap((p) => p.steps);
+    const steps = stepsOf(input(observation({ router, instances }), {}, { login: table }));
     return steps.flatMap((step) => (step.kind === 'publish-table' ? [step.table] : []))[0];
   };
   assert.equal(published('unready'), undefined);
@@ -228,9 +223,7 @@ test('a router with an older table is sent the active one', () => {
   const table = steadyTable(first, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, first.epoch);
   const instances = [1, 2].map((n) => instance('login', n, 'ready'));
-  const steps = plan(MACHINE_PHASES, input(observation({ router, instances }), {}, { login: table })).flatMap(
-    (p) => p.steps,
-  );
+  const steps = stepsOf(input(observation({ router, instances }), {}, { login: table }));
   assert.ok(steps.some((step) => step.kind === 'publish-table' && step.table === table));
 });
 
@@ -252,8 +245,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
     });
     const prepared: ResolvedApp = { app: slow, templates: { login: 'l1' }, structure: 's1' };
     const desired = { latest: prepared, active: prepared, scale: { login: 3 } };
-    const phases = plan(MACHINE_PHASES, input(observed, desired, { login: table }));
-    return phases.flatMap(({ steps }) => steps).find((step) => step.kind === 'publish-table');
+    return stepsOf(input(observed, desired, { login: table })).find((step) => step.kind === 'publish-table');
   };
   const first = planned(NOW, before) ?? assert.fail('it gets its first users');
   assert.equal(first.reason, 'login-3 is new');
@@ -302,7 +294,7 @@ test('a router with the active structure loads a new certificate directly; anoth
 test('a router that is ahead of the stored tables gets a table with an unused epoch', () => {
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, 5);
   const instances = [1, 2].map((n) => instance('login', n, 'ready'));
-  const steps = plan(MACHINE_PHASES, input(observation({ router, instances }))).flatMap((p) => p.steps);
+  const steps = stepsOf(input(observation({ router, instances })));
   assert.ok(steps.some((step) => step.kind === 'publish-table' && step.table.epoch === 6));
 });
 
@@ -312,23 +304,15 @@ function instance(
   state: InstanceObservation['state'],
   more: Partial<InstanceObservation> = {},
 ): InstanceObservation {
-  return {
-    id: `${service}-${ordinal}`,
-    service,
-    ordinal,
+  return sampleInstance(`${service}-${ordinal}`, {
     incarnation: 'first',
     template: latest.templates[service] ?? '',
     state,
     since: NOW - 1_000,
     startedAt: NOW - 1_000,
-    host: '127.0.0.1',
     port: 20_000 + ordinal,
-    failures: 0,
-    hung: false,
-    signalled: false,
-    failed: false,
     ...more,
-  };
+  });
 }
 
 function server(name: string, port?: number, more: Partial<RoutedServer> = {}): RoutedServer {
@@ -547,9 +531,7 @@ test('it converges through instance and router kills and scale changes, wherever
 test('the simulation notices a plan that forgets to publish the table', () => {
   const machine = new SimulatedMachine();
   for (let i = 0; i < 20; i++) {
-    const steps = plan(MACHINE_PHASES, input(machine.observe(), {}, machine.tables)).flatMap(
-      (phase) => phase.steps,
-    );
+    const steps = stepsOf(input(machine.observe(), {}, machine.tables));
     for (const step of steps.filter((s) => s.kind !== 'publish-table')) machine.apply(step);
     machine.pass(1_000);
   }

@@ -1,18 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BARE_STATUS } from '../platform/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { statusMetrics } from './status-metrics.ts';
-
-const BARE: Status = {
-  name: 'shop',
-  url: null,
-  state: 'ready',
-  services: [],
-  database: { topology: 'none', state: 'none' },
-  migrations: { state: 'none', applied: 0, pending: 0 },
-  router: { state: 'ready' },
-  waiting: [],
-};
 
 const linesOf = (status: Status): string[] =>
   statusMetrics(status).map(({ name, labels, value }) =>
@@ -20,7 +10,7 @@ const linesOf = (status: Status): string[] =>
   );
 
 test('components that an application lacks have no metrics, so they raise no alert', () => {
-  assert.deepEqual(linesOf(BARE), [
+  assert.deepEqual(linesOf(BARE_STATUS), [
     'app_state ready 1',
     'app_state changing 0',
     'app_state failing 0',
@@ -39,7 +29,7 @@ test('a drain, a loss, a dead primary, a held migration and a failed backup all 
     problem: 'alice',
   };
   const lines = linesOf({
-    ...BARE,
+    ...BARE_STATUS,
     services: [
       {
         name: 'login',
@@ -97,7 +87,10 @@ test('a comparison shows which server differs, without table names or keys', () 
   const members = ['a', 'b', 'c'].map((id) => ({ id, role: 'replica', state: 'ready' }));
   const differences = [{ server: 'b', table: 'shop.users', kind: 'rows' as const, range: 'alice' }];
   const comparison = { state: 'differs' as const, comparedAt: 9_000, unverified: ['c'], differences };
-  const lines = linesOf({ ...BARE, database: { topology: 'galera', state: 'ready', members, comparison } });
+  const lines = linesOf({
+    ...BARE_STATUS,
+    database: { topology: 'galera', state: 'ready', members, comparison },
+  });
   assert.deepEqual(
     lines.filter((line) => /(differs|unverified) . 1|compar|alice|users/.test(line)),
     [

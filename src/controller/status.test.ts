@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
-import type { InstanceObservation, InstanceState, Observation } from '../platform/observation.ts';
+import type { InstanceObservation } from '../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../platform/sample-observations.ts';
 import type { InstanceStatus, ServiceStatus } from '../platform/status.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
@@ -13,12 +14,6 @@ const app = parseApp(
   'holdfast.yaml',
 );
 const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
-
-function instance(id: string, state: InstanceState, more: Partial<InstanceObservation>): InstanceObservation {
-  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
-  const place = { host: '127.0.0.1', port: 1, template: 't', incarnation: `${id}-x` };
-  return { id, service: 'login', ordinal: Number(id.at(-1)), state, ...times, ...place, ...more };
-}
 
 function shown(
   instances: readonly InstanceObservation[],
@@ -41,13 +36,11 @@ function login(
 ): ServiceStatus | undefined {
   const server = { host: '127.0.0.1', port: 1, up: true, draining: false, requests: 0 };
   const servers = instances.map(({ id }) => ({ name: id, ...server, pins }));
-  const observed: Observation = {
+  const observed = sampleObservation({
     now: of.now ?? 0,
-    database: { state: 'none' },
-    migrations: { state: 'none', applied: 0, pending: 0 },
     instances,
     router: { state: 'ready', since: 0, backends: { login: { epoch: 1, servers } } },
-  };
+  });
   const latest = { app: of.app, templates: { login: 't' }, structure: 's' };
   const desired = { latest, active: latest, scale: {} };
   const tables = { login: of.table };
@@ -57,7 +50,7 @@ function login(
 
 test('a draining instance shows its remaining users and their deadline', () => {
   const [first, second] = shown(
-    [instance('login-1', 'ready', {}), instance('login-2', 'leaving', { leaveBy: 9 })],
+    [sampleInstance('login-1'), sampleInstance('login-2', { state: 'leaving', leaveBy: 9 })],
     5,
   );
   assert.deepEqual([first?.pinned, first?.leaveBy], [undefined, undefined]);
@@ -70,14 +63,11 @@ test('with handoff, the instance itself reports its remaining sessions', () => {
   const answer = { instance: 'login-2', incarnation: 'login-2-x', epoch: 1, sessions: 7, ...counts };
   const session = { isSilent: false, answer };
   const [, leaving] = shown(
-    [instance('login-1', 'ready', {}), instance('login-2', 'leaving', { session })],
+    [sampleInstance('login-1'), sampleInstance('login-2', { state: 'leaving', session })],
     0,
   );
   assert.equal(leaving?.pinned, 7);
-  const [first, second] = shown(
-    [instance('login-1', 'ready', { session }), instance('login-2', 'ready', {})],
-    0,
-  );
+  const [first, second] = shown([sampleInstance('login-1', { session }), sampleInstance('login-2')], 0);
   assert.deepEqual([first?.sessions, second?.sessions, first?.pinned], [7, undefined, undefined]);
 });
 
@@ -92,7 +82,7 @@ test('an instance that warms up shows how much of its share it has', () => {
     { id: 'login-2', weight: 3 },
   ];
   const warming = { app: slow, table: steadyTable(before, 'login', members) };
-  const instances = [instance('login-1', 'ready', {}), instance('login-2', 'ready', {})];
+  const instances = [sampleInstance('login-1'), sampleInstance('login-2')];
   assert.deepEqual(
     shown(instances, 0, warming).map(({ warm }) => warm),
     [undefined, 0.3],
@@ -115,7 +105,7 @@ test('the last loss of sessions is reported for a day', () => {
 });
 
 test("an instance's sticky users count as its sessions", () => {
-  const instances = [instance('login-1', 'ready', {}), instance('login-2', 'ready', {})];
+  const instances = [sampleInstance('login-1'), sampleInstance('login-2')];
   const found = login(instances, 0, { app, table, pins: { 'login-1': 4 } })?.instances;
   assert.deepEqual(
     found?.map(({ sessions }) => sessions),
@@ -124,7 +114,7 @@ test("an instance's sticky users count as its sessions", () => {
 });
 
 test('only an instance of another revision is outdated', () => {
-  const instances = [instance('login-1', 'ready', { template: 'old' }), instance('login-2', 'ready', {})];
+  const instances = [sampleInstance('login-1', { template: 'old' }), sampleInstance('login-2')];
   assert.deepEqual(
     shown(instances, 0).map(({ outdated }) => outdated),
     [true, undefined],

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, Observation, RolloutObservation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
+import { sampleInstance, sampleObservation } from '../platform/sample-observations.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile } from './reconcile.ts';
 
@@ -15,31 +16,13 @@ const START = APP.services[0]?.health.start ?? 0;
 const STUCK: RolloutObservation = { state: 'stuck', replicas: 2, problem: '0 of 2 ready' };
 
 function instance(runsSince: number): InstanceObservation {
-  const about = {
-    id: 'web-1',
-    service: 'web',
-    ordinal: 1,
-    incarnation: 'i',
-    template: '',
-    host: '',
-    port: 1,
-  };
-  const state = { state: 'starting', since: 0, startedAt: 0, failures: 0, hung: false } as const;
-  return { ...about, ...state, signalled: false, failed: false, runsSince };
+  return sampleInstance('web-1', { state: 'starting', template: '', runsSince });
 }
 
 /** What is said to be stuck of rollouts that are. */
 async function stuckOf(isActive: boolean, over: Partial<Observation> = {}): Promise<string | undefined> {
   const prepared: ResolvedApp = { app: APP, templates: {}, structure: 's' };
-  const observed: Observation = {
-    now: NOW,
-    database: { state: 'none' },
-    migrations: { state: 'none', applied: 0, pending: 0 },
-    instances: [],
-    router: { state: 'ready', since: 0, backends: {} },
-    rollouts: { web: STUCK, pay: STUCK },
-    ...over,
-  };
+  const observed = sampleObservation({ now: NOW, rollouts: { web: STUCK, pay: STUCK }, ...over });
   const { stuck } = await reconcile({
     scaling: new LoadScaling(),
     platform: {

@@ -2,32 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../app/parse.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../platform/sample-observations.ts';
 import type { Desired } from './desired.ts';
 import { unreadyInstances } from './unready-instances.ts';
 
 const app = appFromData({ name: 'shop', services: { web: { image: 'web:1', health: { start: '2m' } } } });
 const ACTIVE = { app, templates: { web: 't1' }, structure: 's' };
 const NOW = 120_000;
-const HANGS = {
-  id: 'web-1',
-  service: 'web',
-  template: 't1',
-  state: 'unready',
-  since: 0,
-  startedAt: 0,
-  problem: '/ready hangs',
-} as InstanceObservation;
+const HANGS = sampleInstance('web-1', { template: 't1', state: 'unready', problem: '/ready hangs' });
 
 function named(
   instance: Partial<InstanceObservation>,
   observed: Partial<Observation> = {},
   desired: Partial<Desired> = {},
 ): string | undefined {
-  const seen = { now: NOW, database: { state: 'none' }, instances: [{ ...HANGS, ...instance }], ...observed };
-  return unreadyInstances(
-    { latest: ACTIVE, active: ACTIVE, accepted: ACTIVE, scale: {}, ...desired },
-    seen as Observation,
-  );
+  const seen = sampleObservation({ now: NOW, instances: [{ ...HANGS, ...instance }], ...observed });
+  return unreadyInstances({ latest: ACTIVE, active: ACTIVE, accepted: ACTIVE, scale: {}, ...desired }, seen);
 }
 
 test('an instance that has been unready or crashing for health.start is named with its cause', () => {

@@ -1,35 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../app/parse.ts';
+import { BARE_STATUS, readyInstance } from '../platform/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { trafficOf } from './application.ts';
 import { previewOf } from './preview.ts';
 import type { Action } from './view.ts';
 
-const instance = {
-  id: 'cart-1',
-  state: 'ready',
-  pid: 1,
-  address: '',
-  incarnation: 'a',
-  since: 0,
-  failures: 0,
-  failed: false,
-};
+const instance = readyInstance('cart-1');
 const cart = { name: 'cart', stateful: true, wanted: 4, ready: 4, instances: [instance] };
 const members = [
   { id: 'database-1', role: 'primary', state: 'ready' },
   { id: 'database-2', role: 'replica', state: 'ready' },
 ];
 const status: Status = {
-  name: 'shop',
-  url: null,
-  state: 'ready',
+  ...BARE_STATUS,
   services: [cart],
   database: { topology: 'replication', state: 'ready', members },
-  migrations: { state: 'none', applied: 0, pending: 0 },
-  router: { state: 'ready' },
-  waiting: [],
 };
 const app = appFromData({
   name: 'shop',

@@ -1,4 +1,5 @@
 /** Compares the status before and after a drill, to report what has moved and what was lost. Pure. */
+import { percent } from '../base/format.ts';
 import type { ServiceStatus, Status } from '../platform/status.ts';
 import { SLOTS } from '../protocol/slot.ts';
 
@@ -44,10 +45,6 @@ const SAME_SHARE = 0.01;
 function describeShare(before = 0, after = 0): string {
   if (Math.abs(before - after) < SAME_SHARE) return '';
   return `; it has ${percent(after)} of the users, after ${percent(before)}`;
-}
-
-function percent(share: number): string {
-  return `${Math.round(share * 100)} %`;
 }
 
 function earlier({ services }: Status, name: string): ServiceStatus | undefined {

@@ -29,12 +29,7 @@ export interface OwnerTable {
 }
 
 /** A table as JSON. `slots` is the base64 of 65,537 little-endian 16-bit numbers (175 KB). */
-export interface EncodedTable {
-  readonly service: string;
-  readonly kind?: TableKind;
-  readonly epoch: number;
-  readonly owners: readonly string[];
-  readonly weights?: readonly number[];
+export interface EncodedTable extends Omit<OwnerTable, 'slots'> {
   readonly slots: string;
 }
 

@@ -3,10 +3,11 @@ import type { Dirent } from 'node:fs';
 import { glob, readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { errorCode, OperationError, UserError } from '../../base/errors.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
-import { FRAMEWORK_FILES } from './recognise-framework.ts';
+import { isMissing } from '../../base/files.ts';
 import type { FolderFacts, PackageFacts, ProgramFacts } from './folder-facts.ts';
+import { FRAMEWORK_FILES } from './recognise-framework.ts';
 
 /** Folders whose subfolders may be services. */
 const CONTAINERS: readonly string[] = ['apps', 'services'];
@@ -123,7 +124,7 @@ async function list(folder: string): Promise<Dirent[]> {
   try {
     return await readdir(folder, { withFileTypes: true });
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '')) return [];
+    if (isMissing(error)) return [];
     throw new OperationError(`The folder ${folder} cannot be read.`, { cause: error });
   }
 }

@@ -1,9 +1,9 @@
 /** Formats the report for a terminal: the result, the latency curve, the resource usage and the advice. Pure. */
-import { printable } from '../../base/format.ts';
-import { describeLimit } from '../limit/limit.ts';
-import type { Measurement, TrialResult } from '../measure-capacity.ts';
+import { percent, printable } from '../../base/format.ts';
 import { leftOutText } from '../../load/scenario/left-out.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
+import { describeLimit } from '../limit/limit.ts';
+import type { Measurement, TrialResult } from '../measure-capacity.ts';
 import { kneePoints, type KneePoint } from './knee.ts';
 import { grouped, resultSentence } from './sentence.ts';
 
@@ -77,10 +77,6 @@ export function useLines({ machine, database, stage }: TrialResult): string[] {
 
 function line(name: string, words: string): string {
   return `  ${printable(name).padEnd(14)} ${words}`;
-}
-
-function percent(share: number): string {
-  return `${Math.round(100 * share)} %`;
 }
 
 function disk(written: number): string {

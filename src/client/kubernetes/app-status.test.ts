@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
+import { BARE_STATUS } from '../../platform/sample-observations.ts';
 import { isDecided } from '../readiness.ts';
 import { statusOfApp, withPendingOverrides } from './app-status.ts';
 
@@ -30,14 +31,9 @@ function app({ generation = 1, observed = 1, conditions = READY, detail = {} }: 
     status: {
       observedGeneration: observed,
       conditions,
-      name: 'shop',
-      state: 'ready',
+      ...BARE_STATUS,
       url: 'http://shop',
       services: [{ name: 'web', stateful: false, wanted: 2, ready: 2, instances }],
-      database: { topology: 'none', state: 'none' },
-      migrations: { state: 'none', applied: 0, pending: 0 },
-      router: { state: 'ready' },
-      waiting: [],
       ...detail,
     },
   };

@@ -1,19 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Status } from '../../platform/status.ts';
+import { BARE_STATUS } from '../../platform/sample-observations.ts';
 import { clusterMetrics, type MetricsClient } from './metrics.ts';
 
 const ref = { namespace: 'team', name: 'shop' };
-const STATUS: Status = {
-  name: 'shop',
-  url: null,
-  state: 'ready',
-  services: [],
-  database: { topology: 'none', state: 'none' },
-  migrations: { state: 'none', applied: 0, pending: 0 },
-  router: { state: 'ready' },
-  waiting: [],
-};
 
 const pod = (name: string, part: string, phase = 'Running'): object => ({
   metadata: { name, namespace: 'team', labels: { 'app.kubernetes.io/name': part } },
@@ -46,7 +36,7 @@ const client: MetricsClient = {
 };
 
 test('the metrics of the leader and of each pod are labelled, and a pod that cannot be reached is named', async () => {
-  const { text, missing } = await clusterMetrics({ client, ref }, STATUS);
+  const { text, missing } = await clusterMetrics({ client, ref }, BARE_STATUS);
   assert.match(text, /^reconciles_total\{namespace="team",app="shop"\} 4$/m);
   assert.match(text, /^mysql_up\{namespace="team",app="shop",pod="db",member="db"\} 1$/m);
   assert.match(text, /^leading\{namespace="team",app="shop",pod="l"\} 1$/m);
@@ -55,7 +45,7 @@ test('the metrics of the leader and of each pod are labelled, and a pod that can
 
 test('a caller who may only read the App gets what follows from its status', async () => {
   const list = (): Promise<never> => Promise.reject(new Error('forbidden'));
-  const { text, missing } = await clusterMetrics({ client: { ...client, list }, ref }, STATUS);
+  const { text, missing } = await clusterMetrics({ client: { ...client, list }, ref }, BARE_STATUS);
   assert.match(text, /^holdfast_app_state\{namespace="team",app="shop",state="ready"\} 1$/m);
   assert.deepEqual(missing.toSorted(), [
     'routers, database and ledger: forbidden',

@@ -3,28 +3,16 @@ import { test } from 'node:test';
 import { HEALTHY } from '../../../test/support/statuses.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { BARE_STATUS, readyInstance } from '../../platform/sample-observations.ts';
 import { withoutController } from './without-controller.ts';
 
-const instance = (id: string): AppStatus['services'][number]['instances'][number] => ({
-  id,
-  state: 'ready',
-  pid: null,
-  address: `${id}:8080`,
-  incarnation: id,
-  since: 0,
-  failures: 0,
-  failed: false,
-});
-
+const instances = ['a', 'b', 'c'].map((id) => readyInstance(id));
 const SEEN: AppStatus = {
-  name: 'shop',
+  ...BARE_STATUS,
   url: 'http://shop',
-  state: 'ready',
-  services: [{ name: 'web', stateful: false, wanted: 3, ready: 3, instances: ['a', 'b', 'c'].map(instance) }],
+  services: [{ name: 'web', stateful: false, wanted: 3, ready: 3, instances }],
   database: { topology: 'single', state: 'ready' },
   migrations: { state: 'applied', applied: 1, pending: 0 },
-  router: { state: 'ready' },
-  waiting: [],
 };
 
 function pod(name: string, part: string, ready: boolean): Pod {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { HEALTHY } from '../../../test/support/statuses.ts';
 import { holdReason } from '../../database/migration-hold.ts';
 import { HISTORY_SPAN } from '../../platform/history.ts';
+import { BARE_STATUS } from '../../platform/sample-observations.ts';
 import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
 import { Timeline, type Snapshot } from './timeline.ts';
 
@@ -27,14 +28,10 @@ function snapshot({
   return {
     revisions: { web: revision },
     status: {
-      name: 'shop',
-      url: null,
-      state: 'ready',
+      ...BARE_STATUS,
       services: [{ name: 'web', stateful: true, wanted: 1, ready: 1, instances, ...service }],
       database: { topology: 'replication', state: 'ready', members },
       migrations: { state: migrations[0], applied: migrations[1], pending: 0 },
-      router: { state: 'ready' },
-      waiting: [],
     },
   };
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
-import type { InstanceObservation, Observation } from '../../platform/observation.ts';
+import type { InstanceObservation } from '../../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
 import { withUsers } from './user-counts.ts';
 
 const app = parseApp(
@@ -16,30 +17,15 @@ routes: { /: login, /notes: notes }
 const active = { app, templates: {}, structure: 's' };
 
 function instance(service: string, ordinal: number, sessions?: number): InstanceObservation {
-  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
-  const place = { host: '127.0.0.1', port: 1, template: 't', incarnation: `${service}-${ordinal}-x` };
   const answer = { sessions } as NonNullable<InstanceObservation['session']>['answer'];
-  return {
-    id: `${service}-${ordinal}`,
-    service,
-    ordinal,
-    state: 'ready',
-    ...times,
-    ...place,
-    ...(sessions === undefined || answer === undefined ? {} : { session: { isSilent: false, answer } }),
-  };
-}
-
-function observed(...instances: InstanceObservation[]): Observation {
-  const migrations = { state: 'none', applied: 0, pending: 0 } as const;
-  const router = { state: 'ready', since: 0, backends: {} } as const;
-  return { now: 0, database: { state: 'none' }, migrations, instances, router };
+  const isKnown = sessions !== undefined && answer !== undefined;
+  return sampleInstance(`${service}-${ordinal}`, isKnown ? { session: { isSilent: false, answer } } : {});
 }
 
 async function users(instances: readonly InstanceObservation[]): Promise<Record<string, number | undefined>> {
   const desired = { latest: active, active, scale: {} };
   const pins = async (): Promise<Record<string, number>> => ({ 'login-1': 4, 'login-2': 9, 'login-3': 1 });
-  const known = await withUsers(observed(...instances), desired, pins);
+  const known = await withUsers(sampleObservation({ instances }), desired, pins);
   return Object.fromEntries(known.instances.map(({ id, users: count }) => [id, count]));
 }
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
-import type { LedgerObservation, Observation } from '../../platform/observation.ts';
+import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
+import { sampleObservation } from '../../platform/sample-observations.ts';
 import { isSettled, MACHINE_PHASES, plan } from '../plan.ts';
 
 const file = { name: 'shop', services: { web: { run: 'web' } }, database: { topology: 'single' } };
@@ -15,14 +16,8 @@ const withLedger = preparedWith({ ledger: { store: 'database' } });
 
 /** The steps for the ledger and the service, and whether everything is as wanted. */
 function planned(ledger: LedgerObservation | undefined, active = withLedger): [string[], boolean] {
-  const observed: Observation = {
-    now: 1,
-    database: { state: 'ready' },
-    migrations: { state: 'none', applied: 0, pending: 0 },
-    instances: [],
-    router: { state: 'absent', since: 0, backends: {} },
-    ...(ledger === undefined ? {} : { ledger }),
-  };
+  const router = { state: 'absent', since: 0, backends: {} } as const;
+  const observed = sampleObservation({ database: { state: 'ready' }, router, ...(ledger && { ledger }) });
   const phases = plan(MACHINE_PHASES, {
     desired: { latest: active, active, scale: {} },
     observed,

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
 import type { DatabaseObservation, Observation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
+import { sampleObservation } from '../../platform/sample-observations.ts';
 import { planMigrations } from './migrations.ts';
 
 function prepared(topology: string): ResolvedApp {
@@ -12,7 +13,7 @@ function prepared(topology: string): ResolvedApp {
 
 function stepsFor(topology: string, database: DatabaseObservation): string[] {
   const desired = { latest: prepared(topology), active: prepared('single'), scale: {} };
-  const observed = { database, migrations: { state: 'none' }, instances: [] } as unknown as Observation;
+  const observed = sampleObservation({ database });
   return planMigrations({ desired, observed, tables: {} }).steps.map(({ kind }) => kind);
 }
 

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import type { InstanceObservation, InstanceState, Observation } from '../../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
 import type { SessionStep } from '../../platform/step.ts';
-import { SLOTS } from '../../protocol/slot.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
+import { SLOTS } from '../../protocol/slot.ts';
 import { tableAfterHandoff } from '../../routing/handoff/after-handoff.ts';
 import { isReplicated, type ReplicatedTable } from '../../routing/handoff/replicated-table.ts';
 import { slotCounts } from '../../routing/owner-table.ts';
@@ -50,19 +51,16 @@ class Place {
     const session = answers
       ? { isSilent: false, answer, member: { id, incarnation, url, http } }
       : { isSilent: false };
-    const about = { id, service: 'login', ordinal, incarnation, template: 't', state, session };
-    const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
-    this.instances.set(id, { ...about, ...times, host: id, port: 2, leaveBy: 1_000 });
+    const over = { incarnation, state, session, host: id, port: 2, leaveBy: 1_000 };
+    this.instances.set(id, sampleInstance(id, over));
   }
 
   input(): PhaseInput {
     const servers = [...this.instances.values()].map(({ id, host, port }) => {
       return { name: id, host, port, up: true, draining: false, requests: 0, pins: 0 };
     });
-    const observed: Observation = {
+    const observed = sampleObservation({
       now: this.now,
-      database: { state: 'none' },
-      migrations: { state: 'none', applied: 0, pending: 0 },
       instances: [...this.instances.values()],
       router: this.isRouterThere
         ? {
@@ -75,7 +73,7 @@ class Place {
       handOvers: {
         login: { isBusy: this.isBusy, isPublishing: false, postponed: [], missing: this.missing },
       },
-    };
+    });
     const prepared = { app, templates: { login: 't' }, structure: 's' };
     const desired = { latest: prepared, active: prepared, scale: { login: 2 } };
     return { desired, observed, tables: this.table === undefined ? {} : { login: this.table } };

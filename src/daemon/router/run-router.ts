@@ -3,17 +3,18 @@ import { once } from 'node:events';
 import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
+import { untilAborted } from '../../base/abortable.ts';
 import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { Log } from '../../base/log.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import type { Log } from '../../base/log.ts';
+import { sleep } from '../../base/sleep.ts';
 import { recordTraffic } from '../../platform/history/record-traffic.ts';
-import { readCounters } from '../../routing/router/runtime/traffic-counters.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
-import { routerQueries } from './router-queries.ts';
-import { RouterDriver } from './router-driver.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
+import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
+import { readCounters } from '../../routing/router/runtime/traffic-counters.ts';
+import { RouterDriver } from './router-driver.ts';
+import { routerQueries } from './router-queries.ts';
 import { RouterSource, type WatchObjects } from './router-source.ts';
 import { stateApi } from './state-api.ts';
 
@@ -67,7 +68,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   );
   const driving = driver.run(rounds.signal);
   try {
-    await aborted(interrupted);
+    await untilAborted(interrupted);
     log(`shutting down: serving for another ${settings.grace / 1_000} s, then draining client connections`);
     await sleep(settings.grace, hurried);
     await driver.sendAway(LEAVE_WITHIN, hurried);
@@ -77,11 +78,4 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
     await driver.finish(FINISH_WITHIN, hurried);
     for (const one of [server, local]) one.close().closeAllConnections();
   }
-}
-
-async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise((resolve) => {
-    signal.addEventListener('abort', resolve, { once: true });
-  });
 }

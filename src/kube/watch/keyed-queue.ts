@@ -3,6 +3,7 @@
  * key is never processed concurrently with itself, and a failure is retried with backoff. A key that is not queued, in
  * progress or failing uses no memory.
  */
+import { untilAborted } from '../../base/abortable.ts';
 import { restartDelay, type Backoff } from '../../base/backoff.ts';
 
 /** The clock that the queue uses, in ms. */
@@ -84,10 +85,7 @@ export class KeyedQueue {
   async run(signal: AbortSignal): Promise<void> {
     this.#signal = signal;
     this.#next();
-    await new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener('abort', () => resolve(), { once: true });
-    });
+    await untilAborted(signal);
     for (const { cancel } of this.#later.values()) cancel();
     this.#later.clear();
     await Promise.all(this.#working.values());

@@ -45,10 +45,6 @@ export class Connections {
     this.#watch = setInterval(() => this.#endLate(), TIMEOUT_CHECK_INTERVAL);
   }
 
-  get busy(): number {
-    return this.#busy.size;
-  }
-
   send(message: HttpMessage, done: Exchange['done']): void {
     const socket = this.#idle.pop();
     this.#begin(socket ?? this.#connect(), { message, done, isReused: socket !== undefined });

@@ -2,6 +2,7 @@
  * Continuous load for drills, which runs until it is stopped and records every request. Requests are scheduled by the
  * clock, as in a stage.
  */
+import { sleep } from '../../base/sleep.ts';
 import { machineTime, type RequestRecord } from '../request-record.ts';
 import type { UserGroup } from './user-group.ts';
 
@@ -27,7 +28,8 @@ async function historyOf(
   const history: RequestRecord[] = [];
   const underWay = new Set<Promise<void>>();
   for (let due = machineTime() + gap; !over.aborted; due += gap) {
-    await until(due, over);
+    const pause = due - machineTime();
+    if (pause > 0) await sleep(Math.ceil(pause), over);
     const asked = group.actInTurn(users).then((request) => {
       underWay.delete(asked);
       if (request !== undefined) history.push({ due, ...request });
@@ -36,18 +38,4 @@ async function historyOf(
   }
   await Promise.all(underWay);
   return history;
-}
-
-async function until(due: number, over: AbortSignal): Promise<void> {
-  const pause = due - machineTime();
-  if (pause <= 0) return;
-  await new Promise<void>((resolve) => {
-    const timer = setTimeout(done, Math.ceil(pause));
-    over.addEventListener('abort', done, { once: true });
-    function done(): void {
-      clearTimeout(timer);
-      over.removeEventListener('abort', done);
-      resolve();
-    }
-  });
 }

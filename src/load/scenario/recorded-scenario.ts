@@ -1,4 +1,5 @@
 /** Builds a scenario from recorded requests. Pure. */
+import { byCode } from '../../base/format.ts';
 import { leftOutText, type RecordingSummary } from './left-out.ts';
 import { requestName } from './request-name.ts';
 import type { Scenario, Step, UserRequest } from './scenario.ts';
@@ -80,7 +81,7 @@ function sample(steps: readonly Step[], count: number): Step[] {
 }
 
 function byName(one: Step, other: Step): number {
-  return Number(one.name > other.name) - Number(one.name < other.name);
+  return byCode(one.name, other.name);
 }
 
 function weightOf(steps: readonly Step[]): number {

@@ -3,28 +3,28 @@
  * migrations, and what clearly is no migration. Any other file that cannot be applied is an error, and so is invalid
  * content. All problems are reported at once.
  */
-
 import { readFileSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { sha256 } from '../../base/digest.ts';
-import { errorCode, UserError } from '../../base/errors.ts';
+import { UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
+import { isMissing } from '../../base/files.ts';
 import { listed } from '../../base/format.ts';
+import { invalidFolder } from '../migration-failure.ts';
+import { blockersOf } from './blockers.ts';
 import { hasUpDirective } from './dbmate-file.ts';
 import { readFileName, type FileName } from './file-names.ts';
-import { invalidFolder } from '../migration-failure.ts';
 import {
   compareVersions,
   type MigrationFile,
   type MigrationFormat,
   type MigrationSet,
 } from './migration-set.ts';
-import { blockersOf } from './blockers.ts';
 import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
-import { unreadProblem } from './unread-files.ts';
 import { decodeText, encodingProblem } from './text.ts';
+import { unreadProblem } from './unread-files.ts';
 
 /** One file of the folder, with its raw content. */
 export interface SourceFile {
@@ -80,8 +80,7 @@ async function visibleEntries(folder: string): Promise<Dirent[]> {
     const entries = await readdir(folder, { withFileTypes: true });
     return entries.filter(({ name }) => !name.startsWith('.') && name !== 'node_modules');
   } catch (error) {
-    const code = errorCode(error);
-    if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error;
+    if (!isMissing(error)) throw error;
     throw new UserError(`there is no folder ${folder} with migrations: create it, or name another`);
   }
 }

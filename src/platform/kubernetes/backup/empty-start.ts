@@ -2,11 +2,12 @@
  * Keeps a new database from starting beside a backup of its application. The controller has no access to the store, so the servers
  * are created only after the backup pod has looked. Pure.
  */
-import { unknownContextFlags } from '../../../base/advice.ts';
 import type { App } from '../../../app/model.ts';
 import { emptyStartRefusal, NOT_RESTORED_YET, type ArchiveFinding } from '../../../backup/messages.ts';
 import type { StoreSettings } from '../../../backup/store/open-store.ts';
+import { unknownContextFlags } from '../../../base/advice.ts';
 import { shortDigest } from '../../../base/digest.ts';
+import { parseJson } from '../../../base/or-undefined.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { FINDING_KEY, locationInPod } from '../objects/backup-objects.ts';
@@ -63,10 +64,6 @@ function isNewDatabase(app: App, view: ClusterView, namespace: string): boolean 
 function findingIn(map: ConfigMap | undefined, subject: string): ArchiveFinding | undefined {
   const text = map?.data?.[FINDING_KEY];
   if (text === undefined) return undefined;
-  try {
-    const finding = JSON.parse(text) as PodFinding;
-    return finding.state !== 'pending' && finding.subject === subject ? finding : undefined;
-  } catch {
-    return undefined;
-  }
+  const finding = parseJson(text) as PodFinding | undefined;
+  return finding?.state !== 'pending' && finding?.subject === subject ? finding : undefined;
 }

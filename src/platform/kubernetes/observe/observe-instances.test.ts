@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { Pod } from './kinds.ts';
+import type { ContainerState, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';
 
 const APP = appFromData({ name: 'shop', services: { web: { image: 'web:1' } } });
@@ -115,18 +115,17 @@ test('an unreachable node alone does not make an instance dead', () => {
   );
 });
 
+function crashLoop(terminated: NonNullable<ContainerState['terminated']>): Case {
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  return { web: { restartCount: 3, state, lastState: { terminated } } };
+}
+
 /**
  * Returns a crash-looping container that ran for `lived` seconds, with 30 s to become ready and a 15 s grace period.
  */
 function neverReady(lived: number, end: { readonly exitCode: number; readonly message?: string }): Case {
   const finishedAt = new Date(Date.parse(AT) + lived * 1000).toISOString();
-  return {
-    web: {
-      restartCount: 3,
-      state: { waiting: { reason: 'CrashLoopBackOff' } },
-      lastState: { terminated: { ...end, startedAt: AT, finishedAt } },
-    },
-  };
+  return crashLoop({ ...end, startedAt: AT, finishedAt });
 }
 
 const TROUBLES: Readonly<Record<string, [Case, RegExp, boolean, InstanceObservation['state']]>> = {
@@ -168,13 +167,7 @@ const TROUBLES: Readonly<Record<string, [Case, RegExp, boolean, InstanceObservat
     'starting',
   ],
   'too little memory, again and again': [
-    {
-      web: {
-        restartCount: 3,
-        state: { waiting: { reason: 'CrashLoopBackOff' } },
-        lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
-      },
-    },
+    crashLoop({ exitCode: 137, reason: 'OOMKilled' }),
     /needed more memory than its limit \(raise resources\.memory\)/,
     true,
     'starting',

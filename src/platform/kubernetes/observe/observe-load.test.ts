@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
+import type { RouterState } from '../../../routing/router/router-state.ts';
 import { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { RouterState } from '../../../routing/router/router-state.ts';
+import { sampleInstance } from '../../sample-observations.ts';
 import type { Pod } from './kinds.ts';
 import { observeLoad } from './observe-load.ts';
 
@@ -20,13 +21,7 @@ const app = appFromData({
 });
 
 const instance = (id: string, more: object = {}): InstanceObservation =>
-  ({
-    id,
-    service: id.split('-')[0],
-    incarnation: `life of ${id}`,
-    state: 'ready',
-    ...more,
-  }) as InstanceObservation;
+  sampleInstance(id, { incarnation: `life of ${id}`, ...more });
 const instances = [
   instance('login-a'),
   instance('cart-a', { session: { isSilent: false, answer: { sessions: 7 } } }),

@@ -60,52 +60,26 @@ test('each object that is missing is found', () => {
 });
 
 test('each kind of drift is found, with its path', () => {
-  const drifts: [string, string, (object: Manifest) => object, string][] = [
-    [
-      'Deployment',
-      'shop-login',
-      ({ spec }) => ({ spec: { ...(spec as object), replicas: 7 } }),
-      'spec.replicas',
-    ],
-    [
-      'Service',
-      'shop-router',
-      ({ spec }) => ({ spec: { ...(spec as object), selector: {} } }),
-      'spec.selector.app.kubernetes.io/name',
-    ],
+  type Drift = (object: Manifest) => object;
+  const inSpec =
+    (change: object): Drift =>
+    ({ spec }) => ({ spec: { ...(spec as object), ...change } });
+  const drifts: [kind: string, name: string, Drift, path: string][] = [
+    ['Deployment', 'shop-login', inSpec({ replicas: 7 }), 'spec.replicas'],
+    ['Service', 'shop-router', inSpec({ selector: {} }), 'spec.selector.app.kubernetes.io/name'],
     ['ConfigMap', 'shop-routing', () => ({ data: { structure: '{}' } }), 'data.structure'],
     ['Secret', 'shop-internal', () => ({ data: { token: 'b3RoZXI=' } }), 'data.token'],
     ['Role', 'shop-router', () => ({ rules: [] }), 'rules'],
-    [
-      'PodDisruptionBudget',
-      'shop-login',
-      ({ spec }) => ({ spec: { ...(spec as object), maxUnavailable: 2 } }),
-      'spec.maxUnavailable',
-    ],
-    [
-      'HorizontalPodAutoscaler',
-      'shop-pages',
-      ({ spec }) => ({ spec: { ...(spec as object), maxReplicas: 50 } }),
-      'spec.maxReplicas',
-    ],
-    [
-      'Ingress',
-      'shop-router',
-      ({ spec }) => ({ spec: { ...(spec as object), ingressClassName: 'other' } }),
-      'spec.ingressClassName',
-    ],
+    ['PodDisruptionBudget', 'shop-login', inSpec({ maxUnavailable: 2 }), 'spec.maxUnavailable'],
+    ['HorizontalPodAutoscaler', 'shop-pages', inSpec({ maxReplicas: 50 }), 'spec.maxReplicas'],
+    ['Ingress', 'shop-router', inSpec({ ingressClassName: 'other' }), 'spec.ingressClassName'],
     [
       'ServiceAccount',
       'shop-router',
       () => ({ automountServiceAccountToken: true }),
       'automountServiceAccountToken',
     ],
-    [
-      'StatefulSet',
-      'shop-database',
-      ({ spec }) => ({ spec: { ...(spec as object), replicas: 2 } }),
-      'spec.replicas',
-    ],
+    ['StatefulSet', 'shop-database', inSpec({ replicas: 2 }), 'spec.replicas'],
     [
       'Service',
       'shop-login',

@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation } from '../../observation.ts';
+import { sampleInstance } from '../../sample-observations.ts';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { Deployment, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';
 import { observeRollout } from './observe-rollout.ts';
 
 const DONE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, availableReplicas: 2 };
+const LATE = { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' } as const;
 
 function deployment(status: Deployment['status'], replicas = 2): Deployment {
   return {
@@ -35,19 +37,14 @@ test('a rollout is complete when all desired pods are new and ready, and no othe
 });
 
 test('the status of an older generation is ignored', () => {
-  const stuck = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
   assert.equal(state({ ...DONE, observedGeneration: 2 }), 'changing');
-  assert.equal(state({ ...DONE, observedGeneration: 2, conditions: stuck }), 'changing');
-  assert.equal(state({ ...DONE, updatedReplicas: 1, conditions: stuck }), 'stuck');
+  assert.equal(state({ ...DONE, observedGeneration: 2, conditions: [LATE] }), 'changing');
+  assert.equal(state({ ...DONE, updatedReplicas: 1, conditions: [LATE] }), 'stuck');
 });
 
 test('a rollout says how far it is, and what is wrong with an instance that fails', () => {
-  const failing = { id: 'shop-web-9', failed: true, problem: 'web: ImagePullBackOff' } as InstanceObservation;
-  const waiting = {
-    id: 'shop-web-8',
-    failed: false,
-    problem: 'it cannot be scheduled',
-  } as InstanceObservation;
+  const failing = sampleInstance('shop-web-9', { failed: true, problem: 'web: ImagePullBackOff' });
+  const waiting = sampleInstance('shop-web-8', { problem: 'it cannot be scheduled' });
   const halfway = deployment({ ...DONE, availableReplicas: 1 });
   assert.equal(observeRollout(halfway, [waiting], 0).problem, '1 of 2 ready');
   assert.equal(
@@ -58,11 +55,10 @@ test('a rollout says how far it is, and what is wrong with an instance that fail
 });
 
 test('a stuck rollout reports an instance’s problem even while that instance is restarting', () => {
-  const stuck = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
-  const again = { id: 'web-8', failed: false, problem: 'web was started again: why' } as InstanceObservation;
-  const failing = { id: 'web-9', failed: true, problem: 'web ended' } as InstanceObservation;
+  const again = sampleInstance('web-8', { problem: 'web was started again: why' });
+  const failing = sampleInstance('web-9', { failed: true, problem: 'web ended' });
   const of = (instances: InstanceObservation[]): string | undefined =>
-    observeRollout(deployment({ ...DONE, updatedReplicas: 1, conditions: stuck }), instances, 0).problem;
+    observeRollout(deployment({ ...DONE, updatedReplicas: 1, conditions: [LATE] }), instances, 0).problem;
   assert.equal(of([again]), 'web-8: web was started again: why (1 of 2 replaced)');
   assert.equal(of([again, failing]), 'web-9: web ended (1 of 2 replaced)');
   assert.equal(of([]), '1 of 2 replaced');
@@ -70,14 +66,13 @@ test('a stuck rollout reports an instance’s problem even while that instance i
 
 test('a version that waits for a node or its image is given longer than one that has run', () => {
   const since = '2026-01-01T00:00:00Z';
-  const condition = { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' } as const;
   const late = deployment({
     ...DONE,
     updatedReplicas: 1,
-    conditions: [{ ...condition, lastTransitionTime: since }],
+    conditions: [{ ...LATE, lastTransitionTime: since }],
   });
-  const waits = { id: 'web-9', state: 'starting', waitsForCluster: true } as InstanceObservation;
-  const runs = { id: 'web-8', state: 'starting' } as InstanceObservation;
+  const waits = sampleInstance('web-9', { state: 'starting', waitsForCluster: true });
+  const runs = sampleInstance('web-8', { state: 'starting' });
   const after = (minutes: number, instances: InstanceObservation[]): string =>
     observeRollout(late, instances, Date.parse(since) + minutes * 60_000).state;
   assert.equal(after(1, [waits]), 'changing');
@@ -86,17 +81,11 @@ test('a version that waits for a node or its image is given longer than one that
 });
 
 test('time without a database does not count against a release', () => {
-  const conditions = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
   const late = {
-    ...deployment({ ...DONE, updatedReplicas: 1, conditions }),
+    ...deployment({ ...DONE, updatedReplicas: 1, conditions: [LATE] }),
     spec: { replicas: 2, progressDeadlineSeconds: 55 },
   };
-  const instance = {
-    id: 'web-9',
-    state: 'starting',
-    failed: true,
-    problem: 'not ready',
-  } as InstanceObservation;
+  const instance = sampleInstance('web-9', { state: 'starting', failed: true, problem: 'not ready' });
   assert.deepEqual(observeRollout(late, [instance], 9e9, { state: 'unready' }), {
     state: 'changing',
     replicas: 2,
@@ -117,9 +106,7 @@ test('time without a database does not count against a release', () => {
 
 test('an instance that has waited for a node or an image gets its health.start from its first start', () => {
   const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
-  const conditions = [
-    { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', lastTransitionTime: at(60) },
-  ] as const;
+  const conditions = [{ ...LATE, lastTransitionTime: at(60) }];
   const late = {
     ...deployment({ ...DONE, updatedReplicas: 1, conditions }),
     spec: { replicas: 2, progressDeadlineSeconds: 60 },

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../app/parse.ts';
 import { FULL, NAMESPACE, prepared } from '../../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../app/parse.ts';
 import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import type { InstanceObservation } from '../../observation.ts';
+import { sampleInstance } from '../../sample-observations.ts';
 import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
 const ACTIVE = prepared(appFromData(FULL));
@@ -49,14 +50,7 @@ test('after a table is lost, epochs that may have been published but not reporte
 
 test('they list each instance that was ever ready, with its user count if known', () => {
   const instance = (id: string, state: InstanceObservation['state'], users?: number): InstanceObservation =>
-    ({
-      id,
-      service: 'login',
-      state,
-      host: '10.0.0.1',
-      port: 8080,
-      ...(users === undefined ? {} : { users }),
-    }) as InstanceObservation;
+    sampleInstance(id, { service: 'login', state, ...(users === undefined ? {} : { users }) });
   const instances = [instance('a', 'ready'), instance('b', 'leaving', 3), instance('c', 'starting')];
   assert.deepEqual(
     seen({ instances }).backends['login']?.servers.map(({ name, up, draining, pins }) => [

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../../app/parse.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
+import { sampleInstance } from '../../sample-observations.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
 
 const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];
@@ -13,19 +14,7 @@ function appAt(host: string): Parameters<typeof routerSpec>[0] {
 }
 
 function instance(state: InstanceState, index: number): InstanceObservation {
-  const ordinal = index + 1;
-  const at = { since: 0, startedAt: 0, host: '127.0.0.1', port: 20_000 + ordinal };
-  const flags = { failures: 0, hung: false, signalled: false, failed: false };
-  return {
-    id: `web-${ordinal}`,
-    service: 'web',
-    ordinal,
-    incarnation: 'i',
-    template: 't',
-    state,
-    ...at,
-    ...flags,
-  };
+  return sampleInstance(`web-${index + 1}`, { state, port: 20_001 + index });
 }
 
 test('only instances that may receive requests are configured, and a draining one gets no new ones', () => {
