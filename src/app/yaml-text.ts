@@ -2,8 +2,19 @@
  * Parses YAML into raw data, and keeps the position of every key and value. It accepts only one document with plain
  * keys, and no anchors, aliases or tags. The library's messages are replaced, because they could quote a secret.
  */
-import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
-import type { Document, Node, Pair } from 'yaml';
+import {
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseDocument,
+  visit,
+  type Document,
+  type Node,
+  type Pair,
+} from 'yaml';
 import { indexOf } from '../base/raw-value.ts';
 
 export interface TextPosition {

@@ -23,6 +23,7 @@ import { openScratch, restoreAside } from './restore/restore-aside.ts';
 import { restoreTable, type RestoredTable, type TableRequest } from './restore/restore-table.ts';
 import { runRestore } from './restore/run-restore.ts';
 import type { Work } from './restore/work.ts';
+import type { SiteRequest, SiteResult } from './site/requests.ts';
 import { compareDrill } from './verify/compare-drill.ts';
 import type { VerifyResult } from './verify/describe-verification.ts';
 import { verifyArchive } from './verify/verify.ts';
@@ -30,7 +31,6 @@ import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-v
 import type { VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
 import type { SnapshotSummary } from './volumes/snapshots/take-snapshot.ts';
-import type { SiteRequest, SiteResult } from './site/requests.ts';
 
 export type { RestoreRequest, RestoreResult } from './restore/run-restore.ts';
 

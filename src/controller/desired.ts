@@ -17,7 +17,7 @@ export interface Desired {
   readonly refused?: string;
   /** The set of migrations whose contract has begun. */
   readonly contracting?: string;
-  readonly replica?: ReplicaSiteRole | undefined;
+  readonly replicaSite?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries;
   readonly rolloutRequests?: RolloutRequests;
   /** The instance counts that `scale` has set, by service. */

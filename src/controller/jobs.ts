@@ -15,7 +15,7 @@ type JobFacts = Pick<PhaseInput, 'desired' | 'observed'>;
 /** Returns why no run of a job may start now. A run in progress continues. */
 export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
   const { desired, observed } = facts;
-  if (desired.replica !== undefined) return 'this is a replica site';
+  if (desired.replicaSite !== undefined) return 'this is a replica site';
   if (hasPendingMigrations(facts)) return 'migrations are pending';
   if (desired.active === undefined) return 'no version is active yet';
   if (!['ready', 'none'].includes(observed.database.state)) return 'the database is not ready';

@@ -173,9 +173,9 @@ routes: { /: login }
 test('a site runs migrations and instances only as the primary one, and keeps its version until it has left', () => {
   const backup = { to: 's3://backups', keep: 1, schedule: '', encrypt: [], site: {} };
   const active = { ...latest, app: { ...app, backup } };
-  const steps = (site: { role: string; state?: string }, replica?: Desired['replica']): string[] => {
+  const steps = (site: { role: string; state?: string }, replicaSite?: Desired['replicaSite']): string[] => {
     const observed = observation({ backup: { state: 'ready', to: '', site } });
-    return stepsOf(input(observed, { active, latest: { ...active, migrationSet: 'set2' }, replica }))
+    return stepsOf(input(observed, { active, latest: { ...active, migrationSet: 'set2' }, replicaSite }))
       .filter(({ kind }) => kind !== 'start-router')
       .map((step) => (step.kind === 'admit' && step.isRoleOnly === true ? 'role' : step.kind));
   };

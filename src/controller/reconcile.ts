@@ -245,7 +245,7 @@ function prepared<P extends ResolvedApp>(
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
   if (desired === undefined) return problem;
-  const { scale, refused, contracting, canaries, rolloutRequests, replica } = settings;
+  const { scale, refused, contracting, canaries, rolloutRequests, replicaSite } = settings;
   const known = defined({
     active,
     accepted: usable(platform, settings.accepted),
@@ -253,7 +253,7 @@ function prepared<P extends ResolvedApp>(
     contracting,
     canaries,
     rolloutRequests,
-    replica,
+    replicaSite,
   });
   return { desired: { latest: desired, scale, ...known }, ...problem };
 }
@@ -290,14 +290,14 @@ function settingsAfter(
   const { latest, active, accepted } = desired;
   switch (step.kind) {
     case 'admit': {
-      if (step.isRoleOnly === true) return { ...settings, replica: step.replica };
+      if (step.isRoleOnly === true) return { ...settings, replicaSite: step.replica };
       const { contracting, ...others } = kept;
       return {
         ...(contracting === latest.migrationSet ? kept : others),
         active: latest.app,
-        replica: step.replica,
+        replicaSite: step.replica,
         canaries:
-          (step.replica ?? settings.replica) === undefined
+          (step.replica ?? settings.replicaSite) === undefined
             ? releasedCanaries(settings, desired, observed)
             : {},
       };

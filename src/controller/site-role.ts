@@ -19,31 +19,31 @@ export function awaitsRole(facts: Facts): boolean {
 }
 
 export function mayWrite(facts: Facts): boolean {
-  return facts.desired.replica === undefined && siteRole(facts) === 'primary';
+  return facts.desired.replicaSite === undefined && siteRole(facts) === 'primary';
 }
 
 /** Returns what takes the place of the migrations, or undefined if they may run. */
 export function planSiteRole(facts: Facts): PhasePlan<AdmitStep> | undefined {
-  const [{ replica, refused }, { site, problem } = {}] = [facts.desired, facts.observed.backup];
+  const [{ replicaSite, refused }, { site, problem } = {}] = [facts.desired, facts.observed.backup];
   const role = siteRole(facts);
   if (role === 'replica') return { steps: asReplica(facts.desired, site), waiting: [] };
   if (role !== 'primary') {
     const reason = `it is not known yet whether this is the primary site${problem === undefined ? '' : `: ${problem}`}`;
     return { steps: [], waiting: [{ part: 'backup', reason }] };
   }
-  const resumes = replica !== undefined && (replica.isLeaving ?? refused) !== undefined;
+  const resumes = replicaSite !== undefined && (replicaSite.isLeaving ?? refused) !== undefined;
   return resumes ? { steps: [{ kind: 'admit', isRoleOnly: true }], waiting: [] } : undefined;
 }
 
 /** A replica gets its schema from the archive, so each version is active at once, unless it was rolled back. */
 function asReplica(
-  { active, latest, refused, replica: stored }: Facts['desired'],
+  { active, latest, refused, replicaSite: stored }: Facts['desired'],
   site: SiteStatus | undefined,
 ): AdmitStep[] {
   const isLeaving = site?.state === 'leaving' || undefined;
-  const replica = defined({ forwardTo: site?.primaryUrl, isLeaving });
+  const replicaSite = defined({ forwardTo: site?.primaryUrl, isLeaving });
   const isRoleOnly = active !== undefined && (isLeaving ?? refused) !== undefined;
-  return (isRoleOnly || active === latest) && isDeepStrictEqual(stored, replica)
+  return (isRoleOnly || active === latest) && isDeepStrictEqual(stored, replicaSite)
     ? []
-    : [{ kind: 'admit', replica, isRoleOnly }];
+    : [{ kind: 'admit', replica: replicaSite, isRoleOnly }];
 }

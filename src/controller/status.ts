@@ -85,7 +85,7 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
       ...defined({ contract: contractStatus(input) }),
     },
   };
-  if (desired.replica !== undefined) delete facts.ledger;
+  if (desired.replicaSite !== undefined) delete facts.ledger;
   if (siteRole(input) === 'replica') facts.migrations = { state: 'none', applied: 0, pending: 0 };
   const statuses = COMPONENT_NAMES.flatMap((name) => {
     const own: Readonly<Record<string, unknown>> | undefined = facts[name];
@@ -148,7 +148,7 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
     name,
     stateful: service?.stateful !== undefined,
     wanted:
-      service === undefined || desired.replica !== undefined ? 0 : instanceCount(service, desired.scale),
+      service === undefined || desired.replicaSite !== undefined ? 0 : instanceCount(service, desired.scale),
     ready: instances.filter((instance) => instance.state === 'ready').length,
     ...(table === undefined
       ? {}

@@ -62,11 +62,11 @@ export function withCanaries<P extends ResolvedApp>(resolved: P, canaries: Canar
 /** Adds everything that the controller stores and a machine's router depends on. */
 export function asRouted<P extends ResolvedApp>(
   resolved: P,
-  { canaries, replica }: Pick<ControllerState, 'canaries' | 'replica'>,
+  { canaries, replicaSite }: Pick<ControllerState, 'canaries' | 'replicaSite'>,
 ): P {
-  return replica === undefined
+  return replicaSite === undefined
     ? withCanaries(resolved, canaries)
-    : { ...resolved, replica, structure: structureAs(resolved.structure, replica) };
+    : { ...resolved, replicaSite, structure: structureAs(resolved.structure, replicaSite) };
 }
 
 /** Whether an instance's version is to have any users. */

@@ -16,7 +16,7 @@ import type { ReplicaSiteRole } from './replica-site-role.ts';
 /** An application with everything resolved that depends on the platform. */
 export interface ResolvedApp {
   /** On a machine, `asRouted` adds it. */
-  readonly replica?: ReplicaSiteRole;
+  readonly replicaSite?: ReplicaSiteRole;
   readonly app: App;
   /** The revision hash of each service. */
   readonly templates: Readonly<Record<string, string>>;
@@ -102,7 +102,7 @@ export interface ControllerState {
   readonly refused?: string;
   /** The migration set whose contract phase has started. */
   readonly contracting?: string;
-  readonly replica?: ReplicaSiteRole | undefined;
+  readonly replicaSite?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries;
   /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
   readonly isRollback?: true;

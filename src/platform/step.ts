@@ -14,6 +14,7 @@ import type { ReplicaSiteRole } from './replica-site-role.ts';
 export interface AdmitStep {
   readonly kind: 'admit';
   /** The version becomes active without its migrations, and nothing of it runs but the router. */
+  /** The role of a replica site. `up --dry-run --json` shows this name. */
   readonly replica?: ReplicaSiteRole;
   /** Only the site's role changes, and the active version stays. */
   readonly isRoleOnly?: boolean;

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { inSoak } from '../../test/support/soak.ts';
 import { OperationError } from '../base/errors.ts';
-import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf } from './owner-table.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
-import type { OwnerTable } from './owner-table.ts';
+import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf, type OwnerTable } from './owner-table.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import { inSoak } from '../../test/support/soak.ts';
 
 const nobody: OwnerTable = {
   service: 'login',

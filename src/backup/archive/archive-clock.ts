@@ -50,7 +50,7 @@ export class ArchiveClock {
   }
 
   /** Call this when the archive is opened again, because another installation may have written to it. */
-  release(): void {
+  reopen(): void {
     this.#isContinued = false;
   }
 

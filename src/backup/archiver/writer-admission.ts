@@ -33,7 +33,7 @@ export async function admitWriter(
   if (pause !== undefined) throw new UserError(pause);
   await installation.withLocation(() => archive.prepare(app));
   const damage: Error[] = [];
-  archive.clock.release();
+  archive.clock.reopen();
   const head = await archive.head((error) => damage.push(error)).catch(unlessForeign(archive));
   const gap = damage[0]?.message;
   if (head === undefined) {

@@ -75,7 +75,7 @@ export async function appendPromotion(
   // A later restore at another site must not choose this site's range of sequence numbers.
   const range = Math.floor(sequenceOf(position.gtid) / SEQUENCES_PER_RESTORE);
   if (range > 0) await archive.createNote(restoreName(range), from);
-  archive.clock.release();
+  archive.clock.reopen();
   archive.clock.continueAfter(released);
   const next = nextEntry({
     head: released,

@@ -84,7 +84,7 @@ export class PrimarySite implements WriterSite {
       over.abort();
     });
     await archiving;
-    return request && this.#release(request);
+    return request && this.#stepDown(request);
   }
 
   async #untilDrained(signal: AbortSignal): Promise<PromotionRequest | undefined> {
@@ -166,7 +166,7 @@ export class PrimarySite implements WriterSite {
   }
 
   /** The position comes first, so that this site can follow the next one even if it is killed right after the release. */
-  async #release({ url }: PromotionRequest): Promise<Entry | undefined> {
+  async #stepDown({ url }: PromotionRequest): Promise<Entry | undefined> {
     const [{ work, open }, { head }] = [this.#deps, this];
     if (head === undefined) return undefined;
     const { server } = await requirePrimary(work);

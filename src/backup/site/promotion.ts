@@ -54,7 +54,7 @@ export class Promotion {
   }
 
   /** Ends the primary site's writes, but only once this site has nearly all of them. */
-  async release(): Promise<void> {
+  async demotePrimary(): Promise<void> {
     const site = this.#site;
     const { head } = site.tail;
     if (!this.#goal.isForced && head.site === undefined)

@@ -241,7 +241,7 @@ export class SiteService implements Controlled {
           omitted: await omittedIn(site.tail.archive),
         };
       case 'release':
-        await new Promotion(site, await open(), request, work).release();
+        await new Promotion(site, await open(), request, work).demotePrimary();
         return {
           ...(await secretsAt(await open(), site.tail.head, work)),
           isHeld: (await storedPosition(work)).isHeld,

@@ -1,8 +1,16 @@
 /** The client side of calls between Holdfast's processes. */
 import { Readable } from 'node:stream';
 import { OperationError, UserError } from '../errors.ts';
-import { decode, decodeStream, encode, encodeStream, isStream, receive } from './messages.ts';
-import type { Argument, Message } from './messages.ts';
+import {
+  decode,
+  decodeStream,
+  encode,
+  encodeStream,
+  isStream,
+  receive,
+  type Argument,
+  type Message,
+} from './messages.ts';
 
 /** Delivers one request, and yields the bytes of its response. The signal closes the connection. */
 export type Transport = (request: string | Readable, signal: AbortSignal) => AsyncIterable<Uint8Array>;

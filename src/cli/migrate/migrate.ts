@@ -75,8 +75,8 @@ export async function migrateRun(options: MigrateRunOptions, context: CommandCon
 
 /** @returns 0 when everything is applied */
 export async function migrateResume(options: CommonOptions, context: CommandContext): Promise<number> {
-  const { releaseMigrations } = await import('../../client/backup/resume-migrations.ts');
-  await releaseMigrations(await connect(targetOf(options, context)), context.interrupted);
+  const { endMigrationHold } = await import('../../client/backup/resume-migrations.ts');
+  await endMigrationHold(await connect(targetOf(options, context)), context.interrupted);
   return migrateRun(options, context);
 }
 

@@ -5,7 +5,7 @@ import { connect, disconnect } from '../../migration/connection/connect.ts';
 import type { AppClient } from '../app-client.ts';
 
 /** Ends the hold that a restore has put on the migrations. The caller then has them run. */
-export async function releaseMigrations(client: AppClient, signal: AbortSignal): Promise<void> {
+export async function endMigrationHold(client: AppClient, signal: AbortSignal): Promise<void> {
   if ((await client.status())?.migrations.problem === NOT_RESTORED_YET) throw new UserError(NOT_RESTORED_YET);
   const database = await client.database();
   await using access = await database.access();

@@ -49,10 +49,10 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   desiredWith(desired: P): MachineDesired<P> {
-    const [{ scale, canaries, rolloutRequests, replica }, active] = [this.#settings, this.#active];
+    const [{ scale, canaries, rolloutRequests, replicaSite }, active] = [this.#settings, this.#active];
     return active === undefined
       ? { latest: desired, scale }
-      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests, replica }) };
+      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests, replicaSite }) };
   }
 
   /**
@@ -80,7 +80,7 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   async prepare(app: App): Promise<P> {
-    requireSiteKey(app, this.#settings.replica);
+    requireSiteKey(app, this.#settings.replicaSite);
     return this.#platform.prepare(app, this.#settings.restarts);
   }
 
@@ -127,22 +127,22 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
-  async admit(desired: P, replica?: ReplicaSiteRole): Promise<void> {
+  async admit(desired: P, replicaSite?: ReplicaSiteRole): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#desired !== desired) return;
-      const { contract: _, replica: __, ...settings } = this.#settings;
+      const { contract: _, replicaSite: __, ...settings } = this.#settings;
       await this.#save({
         ...settings,
         active: desired.app,
         ...defined({ contract: desired.contract }),
-        ...(replica === undefined ? this.canariesWith(desired) : { replica, canaries: {} }),
+        ...(replicaSite === undefined ? this.canariesWith(desired) : { replicaSite, canaries: {} }),
       });
       this.#active = desired;
     });
   }
 
-  async setRole(replica: ReplicaSiteRole | undefined): Promise<void> {
-    await this.#inTurn(() => this.#save({ ...this.#settings, replica }));
+  async setRole(replicaSite: ReplicaSiteRole | undefined): Promise<void> {
+    await this.#inTurn(() => this.#save({ ...this.#settings, replicaSite }));
   }
 
   /** Returns the canaries that activating `next` would leave. By default, only a change of the file begins one. */

@@ -7,6 +7,6 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 export function planClusterLedger({ desired, observed }: PhaseInput): PhasePlan<never> {
   const { state = 'ready', problem = 'starting' } = observed.ledger ?? {};
   const isWaited =
-    desired.active?.app.ledger !== undefined && desired.replica === undefined && state !== 'ready';
+    desired.active?.app.ledger !== undefined && desired.replicaSite === undefined && state !== 'ready';
   return { steps: [], waiting: isWaited ? [{ part: 'ledger', reason: problem }] : [] };
 }

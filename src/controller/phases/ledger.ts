@@ -10,7 +10,7 @@ import { awaitsRole } from '../site-role.ts';
 export function planLedger({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> {
   const { ledger } = observed;
   if (desired.active === undefined) return { steps: [], waiting: [] };
-  if (desired.active.app.ledger === undefined || desired.replica !== undefined)
+  if (desired.active.app.ledger === undefined || desired.replicaSite !== undefined)
     return { steps: ledger === undefined ? [] : [{ kind: 'stop-ledger' }], waiting: [] };
   return observed.database.state === 'ready' && !awaitsRole({ desired, observed })
     ? keepRunning(ledger)

@@ -24,8 +24,8 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
 }
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
-  const { active, latest, replica } = input.desired;
-  const isDue = (active !== latest || replica !== undefined) && !isDatabaseHeld(input);
+  const { active, latest, replicaSite } = input.desired;
+  const isDue = (active !== latest || replicaSite !== undefined) && !isDatabaseHeld(input);
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
   if (isDue && serversMayDiffer(input)) return wait('wait until the database servers have the same values');
@@ -98,7 +98,7 @@ function blockerOf(set: string, input: PhaseInput): string | undefined {
   if (migrations.set === set) return undefined;
   // A replica's active version has never run here, so it has no contract to wait for.
   if (migrations.state !== 'running')
-    return input.desired.replica === undefined ? waitsForContract(input) : undefined;
+    return input.desired.replicaSite === undefined ? waitsForContract(input) : undefined;
   if (migrations.problem !== undefined) return `wait for the previous run, which ${migrations.problem}`;
   return `wait for the previous run${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }

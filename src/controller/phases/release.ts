@@ -26,8 +26,8 @@ export function planRelease({ desired, observed }: PhaseInput): PhasePlan<Releas
 }
 
 /** A replica site runs no pods, so it proves nothing about a version. */
-function isOnTrial({ active, accepted, refused, replica }: PhaseInput['desired']): boolean {
-  return refused === undefined && replica === undefined && active !== accepted;
+function isOnTrial({ active, accepted, refused, replicaSite }: PhaseInput['desired']): boolean {
+  return refused === undefined && replicaSite === undefined && active !== accepted;
 }
 
 /** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */

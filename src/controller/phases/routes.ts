@@ -15,7 +15,7 @@ import { asRouted } from '../../platform/canary-routing.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
-  if (input.desired.replica !== undefined) return routes;
+  if (input.desired.replicaSite !== undefined) return routes;
   const services = input.desired.active?.app.services ?? [];
   const usesHandoff = services.filter(({ stateful }) => stateful?.handoff === true);
   const sessions = usesHandoff.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));

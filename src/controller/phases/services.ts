@@ -30,9 +30,9 @@ export function planServices(input: PhaseInput): PhasePlan<ProcessStep> {
   if (active === undefined)
     return { steps: [], waiting: [{ part: 'services', reason: 'wait for the migrations' }] };
   // Sessions do not move between sites, so a replica's instances stop without draining.
-  const services = desired.replica === undefined ? active.app.services : [];
+  const services = desired.replicaSite === undefined ? active.app.services : [];
   const reason =
-    desired.replica === undefined ? 'the file no longer names its service' : 'this is a replica site';
+    desired.replicaSite === undefined ? 'the file no longer names its service' : 'this is a replica site';
   const plans = services.map((service) => planService(service, input));
   const proxy = planServiceProxy(observed);
   const known = new Set(services.map((service) => service.name));

@@ -63,7 +63,7 @@ async function respondWhenDrained(
       drain.log('drained: no router has users here, and none sends new ones');
     else if (drain.settings.sessions !== undefined)
       drain.log('the drain time is over: sessions are left here', 'warn');
-    else await release(drain, over);
+    else await releaseUsers(drain, over);
     response.end('drained\n');
   } catch (error) {
     if (!over.aborted) throw error;
@@ -109,7 +109,7 @@ async function pollDrain(settings: DrainSettings, signal: AbortSignal): Promise<
 /**
  * Retries unresponsive routers for a while. The request is idempotent for those that have already released the users.
  */
-async function release({ settings, log }: Drain, signal: AbortSignal): Promise<void> {
+async function releaseUsers({ settings, log }: Drain, signal: AbortSignal): Promise<void> {
   log('the drain time is over: asking the routers to release the users', 'warn');
   const limit = AbortSignal.timeout(RELEASE_TIMEOUT_MS);
   const either = AbortSignal.any([signal, limit]);

@@ -140,7 +140,7 @@ export class RouterDriver {
    * stick-table entries are ignored and no request is in flight.
    * @throws OperationError when that takes too long
    */
-  async release(service: string, name: string): Promise<void> {
+  async releaseUsers(service: string, name: string): Promise<void> {
     const limit = AbortSignal.timeout(RELEASE_TIMEOUT_MS);
     this.#endpoints.release(service, name, performance.now());
     this.wake();

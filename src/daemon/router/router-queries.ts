@@ -21,13 +21,13 @@ export interface RouterQueryDependencies {
   readonly view: () => RouterView | undefined;
   readonly isReady: () => boolean;
   readonly token: () => Promise<string>;
-  readonly release: (service: string, name: string) => Promise<void>;
+  readonly releaseUsers: (service: string, name: string) => Promise<void>;
 }
 
 type QuerySources = Pick<RouterQueryDependencies, 'haproxy' | 'view'>;
 
 export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
-  const { haproxy, pins, token, release } = parts;
+  const { haproxy, pins, token, releaseUsers } = parts;
   return {
     get isReady() {
       return parts.isReady();
@@ -49,7 +49,7 @@ export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
       if (!parts.isReady()) throw new OperationError('The router is not ready or is shutting down');
       return instanceState(parts, service, name);
     },
-    release,
+    releaseUsers,
     versions: () => haproxy.versionCounters(),
     pinOf: (service, key) => haproxy.pinOf(service, key),
   };

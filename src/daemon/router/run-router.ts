@@ -51,8 +51,8 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const driver = new RouterDriver({ settings, view: () => source.view(), token, log });
   const { haproxy, pins } = driver;
   const isReady = (): boolean => driver.isComplete && !interrupted.aborted;
-  const release = (service: string, name: string): Promise<void> => driver.release(service, name);
-  const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
+  const releaseUsers = (service: string, name: string): Promise<void> => driver.releaseUsers(service, name);
+  const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, releaseUsers });
   const runtime = new RuntimeSocket(runtimeSocket(settings));
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
   const api = stateApi(asked, traffic, () => routerMetrics(runtimeSocket(settings)));

@@ -21,7 +21,7 @@ export interface RouterQueries {
   versions(): Promise<VersionCounters>;
   instance(service: string, name: string): Promise<RoutedInstanceState>;
   /** Releases an instance's users to other instances, and resolves when that is done. */
-  release(service: string, name: string): Promise<void>;
+  releaseUsers(service: string, name: string): Promise<void>;
   /** Returns the instance that a user's sticky session points to. */
   pinOf(service: string, key: string): Promise<string | undefined>;
 }
@@ -47,7 +47,7 @@ export function stateApi(
   });
   api.post('/instances/:service/:name/release', async (c) => {
     const { service, name } = c.req.param();
-    await router.release(service, name);
+    await router.releaseUsers(service, name);
     return c.json({ released: true });
   });
   api.get('/pins/:service', async (c) => {

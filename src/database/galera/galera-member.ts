@@ -168,7 +168,7 @@ export class GaleraMember implements ClusterMember {
   async #reconcileServer(lease: DatabaseLease, running: RunningServer): Promise<void> {
     await this.#followTimeout(lease, running);
     const status = await this.#pollStatus(lease, running);
-    if (!status.isPart) await this.#writer.release(lease);
+    if (!status.isPart) await this.#writer.releaseLease(lease);
     if (!status.isConnected) return this.#joiner.restoreQuorum(lease, running, status);
     this.#joiner.onJoined();
     if (!status.isPart || (await this.#leaveIfCorrupt())) return;

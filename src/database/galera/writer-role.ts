@@ -86,14 +86,14 @@ export class WriterRole {
   /** Called when the server has exited. */
   async onExited(lease: DatabaseLease): Promise<void> {
     this.state = 'closed';
-    await this.release(lease);
+    await this.releaseLease(lease);
   }
 
   /**
    * Releases the lease when the server is outside the cluster. It rejects all queries then, so another member may take
    * over at once.
    */
-  async release(lease: DatabaseLease): Promise<void> {
+  async releaseLease(lease: DatabaseLease): Promise<void> {
     const { keeper, self } = this.#deps;
     const { primary, state } = lease;
     this.#fence();

@@ -186,7 +186,7 @@ export class ReplicationMember implements ClusterMember {
   async #asOther(lease: DatabaseLease): Promise<void> {
     const isNamed = lease.primary === this.#deps.self.id && lease.state !== 'released';
     if (isNamed && lease.epoch === this.#state.claimed) await this.#open(lease);
-    else if (isNamed && !isOpening(lease)) await this.#release(lease);
+    else if (isNamed && !isOpening(lease)) await this.#releaseLease(lease);
     else if (this.#state.kind === 'down') await this.#begin(lease);
     else await this.#asReplica(lease, this.#state.running);
   }
@@ -209,7 +209,7 @@ export class ReplicationMember implements ClusterMember {
   /**
    * Releases the lease because the server that held it has stopped, so that a running standby can take over at once.
    */
-  async #release(lease: DatabaseLease): Promise<void> {
+  async #releaseLease(lease: DatabaseLease): Promise<void> {
     const { keeper } = this.#deps;
     const hung = this.#hasHung ? keeper.backoff() : {};
     if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;

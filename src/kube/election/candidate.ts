@@ -49,7 +49,7 @@ export class LeaderCandidate {
   }
 
   /** Releases the Lease if this process still holds it, so that others need not wait for it to expire. */
-  async release(timeout: number): Promise<void> {
+  async releaseLease(timeout: number): Promise<void> {
     const lease = this.#seen?.lease;
     if (lease?.spec?.holderIdentity !== this.#claim.identity) return;
     const signal = AbortSignal.timeout(Math.max(0, Math.round(timeout)));

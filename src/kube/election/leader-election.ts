@@ -162,7 +162,7 @@ async function serve(
     done.abort();
     signal.removeEventListener('abort', onAbort);
     await renewing;
-    await release(election, term);
+    await releaseLease(election, term);
   }
 }
 
@@ -184,12 +184,12 @@ async function keepRenewing(election: Election, term: LeaderTerm, done: AbortSig
   }
 }
 
-async function release({ candidate, times, onError }: Election, term: LeaderTerm): Promise<void> {
+async function releaseLease({ candidate, times, onError }: Election, term: LeaderTerm): Promise<void> {
   const wasOurs = !term.isLost();
   term.close();
   if (!wasOurs) return;
   try {
-    await candidate.release(times.renewDeadline);
+    await candidate.releaseLease(times.renewDeadline);
   } catch (error) {
     onError(error); // The other candidates then wait for the Lease to expire.
   }

@@ -142,7 +142,7 @@ export class ClusterPlatform {
     requireSharedStore(app);
     const prepared = {
       app,
-      ...defined({ canaries, replica: context.replica }),
+      ...defined({ canaries, replicaSite: context.replica }),
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
 

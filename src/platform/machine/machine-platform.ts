@@ -157,7 +157,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       this.#router.observe(current, seen, now),
     ]);
     const load = await this.#load.observe(this.#app, instances, router);
-    const ledger = this.#ledger.observe(current.replica === undefined ? current.ledger : undefined);
+    const ledger = this.#ledger.observe(current.replicaSite === undefined ? current.ledger : undefined);
     this.#observed = {
       now,
       instances,
@@ -271,7 +271,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     await this.jobs.end(this.#app, hurry);
     await this.#migrations.end();
     await this.#router.stop(hurry);
-    await this.#sessions.release();
+    await this.#sessions.announceShutdown();
     await this.#endInstances(hurry);
     await this.#serviceProxy.stop(hurry);
     await rm(this.#context.state.files, { recursive: true, force: true });

@@ -23,7 +23,7 @@ export function steadyTable(
   const slots = keptSlots(previous, owners);
   const counts = slotCounts({ owners, slots });
   const shares = sharesOf(ordered, counts);
-  release(slots, counts, shares);
+  freeSurplus(slots, counts, shares);
   const room = shares.map((share, owner) => Math.max(0, share - (counts[owner] ?? 0)));
   assignFreeSlots(slots, freeSlots(slots), room);
   return nextTable(previous, service, owners, slots);
@@ -60,7 +60,7 @@ function sharesOf(members: readonly WeightedMember[], counts: readonly number[])
 }
 
 /** Frees each member's surplus slots. */
-function release(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
+function freeSurplus(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
   const surplus = Array.from(counts, (count, owner) => count - (shares[owner] ?? 0));
   if (surplus.every((count) => count <= 0)) return;
   const held = surplus.map((): SlotRange[] => []);

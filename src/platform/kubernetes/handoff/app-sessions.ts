@@ -264,7 +264,7 @@ export class AppSessions {
       const answers = this.#polled.flatMap(({ id }) => heard.get(id)?.answer ?? []);
       const isGone = ({ id }: PolledPod): boolean => heard.get(id)?.isRefused === true;
       if (answers.length > 0 ? answers.every(({ leaving }) => leaving) : this.#polled.every(isGone)) {
-        await this.#release();
+        await this.#announceShutdown();
         break;
       }
       await sleep(RETRY_DELAY_MS, undefined, { ref: false });
@@ -273,7 +273,7 @@ export class AppSessions {
   }
 
   /** These tables are sent but not stored, because their ConfigMaps are gone. */
-  async #release(): Promise<void> {
+  async #announceShutdown(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
       if (!isReplicated(table)) return;
       const delivered = await this.#coordinator.publish(unownedTable(table), () => Promise.resolve());

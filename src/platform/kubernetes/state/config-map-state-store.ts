@@ -70,7 +70,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...rollbackOf(object),
       ...defined({
         canaries: canariesIn(memory),
-        replica: replicaIn(memory),
+        replicaSite: replicaIn(memory),
         rolloutRequests: rolloutRequestsOf(object),
       }),
       scale: scaleOf(object, [this.#input.desired, active]),
@@ -78,7 +78,14 @@ export class ConfigMapStateStore implements ControllerStateStore {
     });
   }
 
-  async save({ active, accepted, refused, contracting, canaries, replica }: ControllerState): Promise<void> {
+  async save({
+    active,
+    accepted,
+    refused,
+    contracting,
+    canaries,
+    replicaSite,
+  }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -90,7 +97,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...this.#written('accepted', accepted),
       ...defined({
         contracting: JSON.stringify(contracting),
-        replica: JSON.stringify(replica),
+        replica: JSON.stringify(replicaSite),
         canaries: JSON.stringify(unlessEmpty(canaries)),
       }),
       ...(refused === undefined

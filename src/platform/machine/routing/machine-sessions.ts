@@ -136,7 +136,7 @@ export class MachineSessions {
    * Tells the instances that the application is shutting down, so that they do not wait for another instance to take
    * their sessions.
    */
-  async release(): Promise<void> {
+  async announceShutdown(): Promise<void> {
     const tables = Object.values(this.#deps.tables.all()).filter(isReplicated);
     const owned = tables.filter(({ members }) => members.length > 0);
     // If this fails, the instances just exit later, when their `stop` time is over.

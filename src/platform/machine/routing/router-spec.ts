@@ -14,12 +14,12 @@ import { versionSplits } from '../../canary-routing.ts';
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<
   MachineResolvedApp,
-  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries' | 'replica'
+  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries' | 'replicaSite'
 >;
 
 /** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(
-  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries, replica }: RoutedApp,
+  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries, replicaSite: replica }: RoutedApp,
   instances: readonly InstanceObservation[],
   sockets: RouterSpec['sockets'],
 ): RouterSpec {

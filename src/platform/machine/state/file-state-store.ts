@@ -10,9 +10,11 @@ import type { StateFolder } from './state-folder.ts';
  */
 const SHAPE = 3;
 
-interface Stored extends Omit<ControllerState, 'active'> {
+interface Stored extends Omit<ControllerState, 'active' | 'replicaSite'> {
   /** The stored name of `active`. */
   readonly inForce?: ControllerState['active'];
+  /** The stored name of `replicaSite`. */
+  readonly replica?: ControllerState['replicaSite'];
   readonly shape?: number;
 }
 
@@ -23,7 +25,8 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
       if (text === undefined) return { scale: {}, restarts: {} };
       try {
         // Only this program writes the file, and only at this state version, so it is not validated.
-        const { shape, inForce, ...settings } = JSON.parse(text) as Stored;
+        const { shape, inForce, replica, ...rest } = JSON.parse(text) as Stored;
+        const settings = replica === undefined ? rest : { ...rest, replicaSite: replica };
         return shape === SHAPE && inForce !== undefined ? { ...settings, active: inForce } : settings;
       } catch (error) {
         throw new OperationError(`${state.settings} can't be read; remove it and start again`, {
@@ -31,7 +34,12 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
         });
       }
     },
-    save: ({ active, ...settings }) =>
-      writeJson(state.settings, { ...settings, inForce: active, shape: SHAPE } satisfies Stored),
+    save: ({ active, replicaSite, ...settings }) =>
+      writeJson(state.settings, {
+        ...settings,
+        inForce: active,
+        replica: replicaSite,
+        shape: SHAPE,
+      } satisfies Stored),
   };
 }

@@ -6,10 +6,6 @@
  * Other files are referenced by name only, so HAProxy must run in their folder. This keeps the folder's path, with
  * whatever characters it has, out of HAProxy's expressions.
  */
-import { accessLogLines } from './access-log.ts';
-import { backendSection, PEERS } from './haproxy-backend.ts';
-import { forwardingLines, peerLines } from './client-address.ts';
-import { exporterSection } from './exporter.ts';
 import {
   address,
   EXCLUSIVE_PORTS_LINE,
@@ -17,22 +13,25 @@ import {
   token,
   UNUSED_HTTP_CLIENT_LINE,
 } from '../../../base/haproxy/syntax.ts';
+import { DECODING_SCRIPT_LINE } from '../../../protocol/percent-decoding.ts';
+import { accessLogLines } from './access-log.ts';
+import { previewProtocolLines } from './canary-lines.ts';
+import { forwardingLines, peerLines } from './client-address.ts';
+import { exporterSection } from './exporter.ts';
+import { backendSection, PEERS } from './haproxy-backend.ts';
+import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
+import { PRIMARY_SITE, primarySiteSection } from './primary-site.ts';
+import { PRIVATE_PATH_LINES } from './private-paths.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
+import { releasedSection } from './released-instances.ts';
 import { hostLines } from './request-conditions.ts';
 import { responseSections, routeLines } from './route-lines.ts';
-import { shutdownSection, CLOSE_ON_SHUTDOWN_LINE } from './router-shutdown.ts';
-import { releasedSection } from './released-instances.ts';
-import { hasStickySessions } from './router-spec.ts';
+import { CLOSE_ON_SHUTDOWN_LINE, shutdownSection } from './router-shutdown.ts';
+import { hasStickySessions, type RouterSpec } from './router-spec.ts';
 import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
-import type { RouterSpec } from './router-spec.ts';
-import { DECODING_SCRIPT_LINE } from '../../../protocol/percent-decoding.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
-import { LATENCY_TABLE_LINE } from './latency-lines.ts';
-import { previewProtocolLines } from './canary-lines.ts';
-import { PRIVATE_PATH_LINES } from './private-paths.ts';
-import { primarySiteSection, PRIMARY_SITE } from './primary-site.ts';
 
 /** The peer name of a router that has no other peers. */
 export const LOCAL_PEER = 'local';
