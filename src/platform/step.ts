@@ -13,8 +13,7 @@ import type { ReplicaSiteRole } from './replica-site-role.ts';
 /** Makes the desired spec active, so that instances are started from it from now on. */
 export interface AdmitStep {
   readonly kind: 'admit';
-  /** The version becomes active without its migrations, and nothing of it runs but the router. */
-  /** The role of a replica site. `up --dry-run --json` shows this name. */
+  /** On a replica site, the version becomes active without its migrations, and nothing of it runs but the router. */
   readonly replica?: ReplicaSiteRole;
   /** Only the site's role changes, and the active version stays. */
   readonly isRoleOnly?: boolean;

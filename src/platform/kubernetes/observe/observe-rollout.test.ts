@@ -43,8 +43,12 @@ test('the status of an older generation is ignored', () => {
 });
 
 test('a rollout says how far it is, and what is wrong with an instance that fails', () => {
-  const failing = sampleInstance('shop-web-9', { failed: true, problem: 'web: ImagePullBackOff' });
-  const waiting = sampleInstance('shop-web-8', { problem: 'it cannot be scheduled' });
+  const failing = sampleInstance('shop-web-9', {
+    state: 'starting',
+    failed: true,
+    problem: 'web: ImagePullBackOff',
+  });
+  const waiting = sampleInstance('shop-web-8', { state: 'starting', problem: 'it cannot be scheduled' });
   const halfway = deployment({ ...DONE, availableReplicas: 1 });
   assert.equal(observeRollout(halfway, [waiting], 0).problem, '1 of 2 ready');
   assert.equal(
@@ -55,8 +59,8 @@ test('a rollout says how far it is, and what is wrong with an instance that fail
 });
 
 test('a stuck rollout reports an instance’s problem even while that instance is restarting', () => {
-  const again = sampleInstance('web-8', { problem: 'web was started again: why' });
-  const failing = sampleInstance('web-9', { failed: true, problem: 'web ended' });
+  const again = sampleInstance('web-8', { state: 'starting', problem: 'web was started again: why' });
+  const failing = sampleInstance('web-9', { state: 'starting', failed: true, problem: 'web ended' });
   const of = (instances: InstanceObservation[]): string | undefined =>
     observeRollout(deployment({ ...DONE, updatedReplicas: 1, conditions: [LATE] }), instances, 0).problem;
   assert.equal(of([again]), 'web-8: web was started again: why (1 of 2 replaced)');
