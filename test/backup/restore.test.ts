@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { connect } from '../../src/client/connect.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
+import { eventually } from '../support/haproxy.ts';
 import { soak } from '../support/soak.ts';
 import { BUCKET, S3Server } from './s3-server.ts';
 import {
@@ -26,6 +27,7 @@ import {
   start,
   untilBackup,
 } from './shop.ts';
+import { isCommandRunning } from '../../src/platform/machine/backup/one-off-commands.ts';
 
 const DROP = 'migrations/V2__drop.sql';
 
@@ -62,6 +64,13 @@ describe('an application with backups in S3', () => {
       await must(app, 'backup', 'status'),
       /^You can restore to any time from \d{4}-\S+Z to \d{4}-\S+Z/,
     );
+  });
+
+  it('knows of a running one-off command, for which a promotion must wait', async () => {
+    const command = app.start(['run', 'web', '--', 'sh', '-c', 'until [ -e done ]; do sleep 0.1; done']);
+    await eventually('the command is recorded', () => isCommandRunning(app.state));
+    await app.write('done', '');
+    assert.deepEqual([(await command.result).code, await isCommandRunning(app.state)], [0, false]);
   });
 
   it('shows what a restore to before a migration loses, and asks', async () => {

@@ -11,12 +11,13 @@ import { runningEndpoints } from '../../platform/machine/instances/running-endpo
 import { serviceEnvironment, withTemplates } from '../../platform/machine/instances/service-environment.ts';
 import { workingFolder } from '../../platform/machine/instances/working-folder.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { stateFolder } from '../../platform/machine/state/state-folder.ts';
+import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { requireService } from '../../scaling/override-checks.ts';
 import type { Target } from '../app-client.ts';
 import { localDatabase } from '../local-database.ts';
 import type { OneOffCommand } from '../one-off-command.ts';
 import { warnOfOtherController } from './running-version.ts';
+import { recordCommand } from '../../platform/machine/backup/one-off-commands.ts';
 
 /** The exit code that a shell uses for a missing program. */
 const NOT_FOUND = 127;
@@ -24,7 +25,8 @@ const NOT_FOUND = 127;
 /** @returns the command's exit code */
 export async function runOnMachine(target: Target, request: OneOffCommand): Promise<number> {
   const [program = '', ...args] = request.command;
-  const { folder, env } = await commandEnvironment(target, request.service, request);
+  const { folder, env, state } = await commandEnvironment(target, request.service, request);
+  await using _ = await recordCommand(state);
   const child = spawn(program, args, { cwd: folder, env, stdio: 'inherit' });
   // The terminal sends Ctrl-C to the child as well. Signals that reach only this process are forwarded.
   for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
@@ -46,7 +48,7 @@ async function commandEnvironment(
   target: Target,
   name: string,
   { migrator }: { readonly migrator?: boolean },
-): Promise<{ readonly folder: string; readonly env: Environment }> {
+): Promise<{ readonly folder: string; readonly env: Environment; readonly state: StateFolder }> {
   const { app, folder } = await loadApp(target.app, target.cwd);
   const service = requireService(app, name);
   const state = stateFolder(folder);
@@ -59,6 +61,7 @@ async function commandEnvironment(
   const endpoints = await runningEndpoints(app, state, database?.url);
   const { all } = await serviceEnvironment(app, service, endpoints, { folder, state, shell });
   return {
+    state,
     folder: workingFolder(service, folder),
     env: withTemplates(service, { ...shell, ...all, INSTANCE: `${name}-run` }),
   };
