@@ -88,6 +88,13 @@ describe('the settings and the version of a database', () => {
     await untilAll(`${VALUES}, @@innodb_ft_min_token_size`, '67108864 99 0.5 1 2');
   });
 
+  it('resets removed settings on every member without a restart', async () => {
+    const pods = await uids();
+    await apply({ innodb_ft_min_token_size: 2 });
+    await untilAll(VALUES, '16777216 500 10 0');
+    assert.deepEqual(await uids(), pods);
+  });
+
   it('upgrades to 11.8 with the primary last', async (t) => {
     const [{ primary }, since] = [await app.lease(), performance.now()];
     await apply({ max_connections: 99 }, { image: NEWER });
