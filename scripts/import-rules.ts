@@ -15,6 +15,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['client'],
   ['controller'],
   ['platform'],
+  ['release'],
   ['backup', 'kube', 'ledger', 'migration', 'routing', 'scaling'],
   ['database', 'session'],
   ['protocol'],

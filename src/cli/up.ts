@@ -20,11 +20,12 @@ import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
 import { painter, type Paint } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
+import type { AppStatus } from '../controller/control.ts';
 
 export interface UpOptions extends CommonOptions {
   readonly detach?: boolean;
   readonly dryRun?: boolean;
-  /** Replaces all instances of a running application once the file is active, so that they load new code. */
+  /** Replaces all instances of a running application as part of the release, so that they load new code. */
   readonly restart?: boolean;
 }
 
@@ -41,7 +42,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
   if (options.detach === true) return detached(call);
   // The controller is two thirds of all modules, so `--detach` does not load it in this process as well.
   const { runApplication } = await withSmallHeap(import('../daemon/local/running-application.ts'));
-  const running = await runApplication(local.setup);
+  const running = await runApplication(local.setup, options.restart);
   return running === undefined ? applyToRunning(call) : foreground(running, call);
 }
 
@@ -87,53 +88,52 @@ async function foreground(running: RunningApplication, call: UpCall): Promise<nu
 
 /** Starts the controller as a background process, and returns once the application is up. */
 async function detached(call: UpCall): Promise<number> {
-  const { local, context } = call;
+  const { local } = call;
   const started = await local.start();
   if (started === undefined) return applyToRunning(call);
-  const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, started.gone]);
-  const progress = new Progress(context.stderr);
-  const status = await follow(() => local.startingStatus(started), {
-    progress,
-    until: isDecided,
-    quit,
-    pace: local.pace,
-  });
+  const status = await followRelease(call, () => local.startingStatus(started), { gone: started.gone });
   // Another `up` got the lock first, so its controller gets the file instead.
   if (started.wasTaken()) return applyToRunning(call);
   if (started.gone.aborted) throw await started.why();
-  return report(status, call);
+  // The controller starts with the release that was rolled back, and only a restart tries that again.
+  return call.options.restart === true && status?.problem !== undefined
+    ? applyToRunning(call)
+    : report(status, call);
 }
 
 async function applyToRunning(call: UpCall): Promise<number> {
   const { local, options, context } = call;
-  await local.apply();
-  const progress = new Progress(context.stderr);
-  const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted]);
-  const settled = (until: (status: Status) => boolean = isDecided): Promise<Status | undefined> =>
-    follow(() => local.status(), { progress, until, quit, pace: local.pace });
-  let status = await settled(options.restart === true ? mayRestart : isDecided);
-  // New code may depend on its migrations, so instances are restarted only once those are applied.
-  const isActive = status !== undefined && isMigrated(status);
-  if (options.restart === true && isActive) {
-    await local.restartAll();
-    status = await settled();
-  }
-  if (options.json !== true && isActive)
-    print(context, describeApplied(options, status?.state === 'ready'), 'stderr');
+  const release = await local.apply(options.restart === true);
+  const status = await followRelease(call, () => local.status(), { release });
+  if (options.json !== true && status !== undefined && isActive(status))
+    print(context, describeApplied(options, status.state === 'ready'), 'stderr');
   return report(status, call);
 }
 
-function isMigrated({ migrations }: Status): boolean {
-  return ['applied', 'none'].includes(migrations.state);
+/** @throws OperationError if another release replaces this one, whose success would say nothing about this command's version */
+async function followRelease(
+  { local, context }: UpCall,
+  poll: () => Promise<AppStatus | undefined>,
+  {
+    release,
+    gone = context.interrupted,
+  }: { readonly release?: string | undefined; readonly gone?: AbortSignal },
+): Promise<AppStatus | undefined> {
+  let own = release;
+  const isOvertaken = (status: AppStatus): boolean => status.release !== (own ??= status.release);
+  const status = await follow(poll, {
+    progress: new Progress(context.stderr),
+    until: (seen) => isOvertaken(seen) || isDecided(seen),
+    quit: AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]),
+    pace: local.pace,
+  });
+  if (status !== undefined && isOvertaken(status))
+    throw new OperationError('another release has replaced this one. To follow it: holdfast status --watch');
+  return status;
 }
 
-/** A restart begins a canary again, so it does not wait for the steps of one. */
-function mayRestart(status: Status): boolean {
-  const hasCanary = status.services.some(({ rollout }) => rollout?.preview !== undefined);
-  return (
-    isDecided(status) ||
-    (hasCanary && isMigrated(status) && status.waiting.every(({ part }) => part !== 'migrations'))
-  );
+function isActive({ migrations, problem }: AppStatus): boolean {
+  return problem === undefined && ['applied', 'none'].includes(migrations.state);
 }
 
 function describeApplied({ restart }: UpOptions, isReady: boolean): string {

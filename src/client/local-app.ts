@@ -4,13 +4,12 @@ import { notesForMachine } from '../app/platform-keys.ts';
 import { loadApp } from '../app/load.ts';
 import { OperationError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll.ts';
-import type { MachineControl } from '../controller/control.ts';
+import type { AppStatus, MachineControl } from '../controller/control.ts';
 import type { NamedPhasePlan } from '../controller/plan.ts';
 import { openStateFolder } from '../platform/machine/state/open-state-folder.ts';
 import { refuseOrphans } from '../platform/machine/processes/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state/state-folder.ts';
 import { updateSavedShell } from '../platform/machine/systemd/saved-shell.ts';
-import type { Status } from '../platform/status.ts';
 import type { LogLine, Target } from './app-client.ts';
 import { controlClient, NotRunning, requireStillRunning, unlessGone } from './machine/control-client.ts';
 import type { LocalVersion } from './machine/local-setup.ts';
@@ -85,20 +84,27 @@ export class LocalApp {
     return startController(this.setup);
   }
 
-  /** Has the running controller load the file, replacing it first if it runs another build of Holdfast. */
-  async apply(): Promise<void> {
+  /**
+   * Has the running controller load the file, replacing it first if it runs another build of Holdfast.
+   * @param hasNewCode the release replaces every instance
+   * @returns the id of the release, if it is known
+   */
+  async apply(hasNewCode: boolean): Promise<string | undefined> {
     await this.#untilRunning();
+    const isNew = await this.#upgradeController();
+    if (isNew && !hasNewCode) return undefined;
     // A new controller has just read the file, and must not run a migration command a second time.
-    if (await this.#upgradeController()) return;
-    await this.#control.apply(shellValues(this.setup)).catch(requireStillRunning);
+    const options = { hasNewCode, retriesMigrations: !isNew };
+    const status = await this.#control.apply(shellValues(this.setup), options).catch(requireStillRunning);
     await updateSavedShell(this.setup.state, shellValues(this.setup));
+    return status?.release;
   }
 
   /**
    * Returns undefined while a controller that was just started does not listen yet. Another controller's status does not
    * count, because a process that has yet to try the lock would start the application again after a `down`.
    */
-  async startingStatus(started: StartedController): Promise<Status | undefined> {
+  async startingStatus(started: StartedController): Promise<AppStatus | undefined> {
     const status = await this.#control.status().catch((error: unknown) => {
       if (error instanceof NotRunning) return undefined;
       throw error;
@@ -107,13 +113,8 @@ export class LocalApp {
   }
 
   /** @throws OperationError when the controller has exited */
-  status(): Promise<Status | undefined> {
+  status(): Promise<AppStatus | undefined> {
     return this.#control.status().catch(requireStillRunning);
-  }
-
-  async restartAll(): Promise<void> {
-    for (const { name } of this.setup.app.services)
-      await this.#control.restart(name, true).catch(requireStillRunning);
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {

@@ -203,7 +203,9 @@ const STUCK: RolloutObservation = { state: 'stuck', replicas: 2, problem: 'pages
 test('a release that does not become ready in time is rolled back to the last known good spec', () => {
   const seen = { migrations: APPLIED, rollouts: { login: COMPLETE, pages: STUCK } };
   const phases = planned(seen, NEW);
-  assert.deepEqual(releaseOf(phases), [{ kind: 'roll-back', reason: 'pages: pages-9: ImagePullBackOff' }]);
+  assert.deepEqual(releaseOf(phases), [
+    { kind: 'roll-back', reason: 'pages: pages-9: ImagePullBackOff', stuck: ['pages'] },
+  ]);
   const { accepted: _, ...first } = { latest: TWO, active: TWO, accepted: ONE, scale: {} };
   const alone = plan(CLUSTER_PHASES, { desired: first, observed: observed(seen), tables: { login: TABLE } });
   assert.deepEqual(steps(alone), [], 'there is nothing to go back to');
@@ -218,7 +220,7 @@ test('a rollback names every service that did not become ready', () => {
   const rollouts = { login: { ...STUCK, problem: 'login-9: no node takes it' }, pages: STUCK };
   const [step] = releaseOf(planned({ migrations: APPLIED, rollouts }, NEW)) ?? [];
   const reason = 'login: login-9: no node takes it; pages: pages-9: ImagePullBackOff';
-  assert.deepEqual(step, { kind: 'roll-back', reason });
+  assert.deepEqual(step, { kind: 'roll-back', reason, stuck: ['login', 'pages'] });
 });
 
 test('objects that a release drops are deleted when it is accepted; only an autoscaler is deleted at once', () => {

@@ -70,7 +70,7 @@ function input({
   desired,
 }: Seen = {}): PhaseInput {
   return {
-    desired: { latest: TWO, active: TWO, scale: {}, ...desired },
+    desired: { latest: TWO, active: TWO, accepted: TWO, scale: {}, ...desired },
     observed: {
       now: 1_000,
       database: { state: 'ready' },

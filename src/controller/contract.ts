@@ -10,11 +10,11 @@ import { missingContractText } from '../migration/release-phase.ts';
 import type { ContractObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
 import type { ContractStatus } from '../platform/status.ts';
-import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
 import { olderRuns } from './jobs.ts';
 import type { Waiting } from './phase.ts';
-import { keepsOldVersion } from '../scaling/canary/canary.ts';
+import { keepsOld, servingOf } from '../release/serving.ts';
+import { progressOf } from './progress.ts';
 
 export interface ContractFacts {
   readonly desired: Desired;
@@ -61,18 +61,20 @@ export function contractBlocker({ desired, observed }: ContractFacts): string | 
   const { active, accepted } = desired;
   if (active === undefined) return 'waits until a version is active';
   if (hasBegunContract(desired)) return undefined;
-  if (Object.values(desired.canaries ?? {}).some(keepsOldVersion))
-    return 'waits until the canary has all users';
+  if (keepsOld(servingOf(desired))) return 'waits until the new version has all users';
   const older = observed.instances
     .filter((instance) => isOlder(instance, active))
     .map(({ id }) => id)
     .concat(olderRuns({ desired, observed }));
   if (older.length > 0) return `waits for instances of an older version to stop: ${older.join(', ')}`;
-  const missing = active.app.services.flatMap(({ name }) => missingOf(name, active, { desired, observed }));
+  const missing = active.app.services.flatMap((service) => {
+    const { state, problem = '' } = progressOf(service, { desired, observed });
+    return state === 'complete' ? [] : `${service.name} ${problem}`;
+  });
   if (missing.length > 0) return `waits until the release is finished: ${missing.join(', ')}`;
   if (observed.database.state !== 'ready') return 'waits for the database';
-  // On a platform with automatic rollback, the old version can come back until this release is accepted.
-  if (observed.rollouts !== undefined && active !== accepted) return 'waits until the release is accepted';
+  // The old version can come back until this release is accepted.
+  if (active !== accepted) return 'waits until the release is accepted';
   return undefined;
 }
 
@@ -87,21 +89,6 @@ export function hasBegunContract({ active, contracting }: Desired): boolean {
 /** Whether the instance is or may be running, with a revision other than the active one. */
 function isOlder({ state, mayRun, service, template }: InstanceObservation, active: ResolvedApp): boolean {
   return (state !== 'dead' || mayRun === true) && active.templates[service] !== template;
-}
-
-function missingOf(
-  name: string,
-  { app, templates }: ResolvedApp,
-  { desired, observed }: ContractFacts,
-): string[] {
-  const rollout = observed.rollouts?.[name];
-  if (rollout !== undefined) return rollout.state === 'complete' ? [] : [`${name} ${rollout.problem ?? ''}`];
-  const service = app.services.find((candidate) => candidate.name === name);
-  const desiredCount = service === undefined ? 0 : instanceCount(service, desired.scale);
-  const ready = observed.instances.filter(
-    (i) => i.service === name && i.state === 'ready' && i.template === templates[name],
-  ).length;
-  return ready >= desiredCount ? [] : [`${name} ${ready} of ${desiredCount} ready`];
 }
 
 /**
@@ -145,12 +132,9 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
 
 const COMES_BY_ITSELF: ReadonlySet<string> = new Set(['unknown', 'pending', 'running', 'retry']);
 
-function isFailing({ app, templates }: ResolvedApp, { desired, observed }: ContractFacts): boolean {
-  // Waiting would give all users to a canary that the next release is meant to replace.
-  if (Object.values(desired.canaries ?? {}).some(keepsOldVersion)) return true;
-  const { rollouts = {}, instances } = observed;
-  if (app.services.some(({ name }) => rollouts[name]?.state === 'stuck')) return true;
-  return instances.some(
-    ({ failed, state, service, template }) => failed && state !== 'ready' && templates[service] === template,
+function isFailing({ app }: ResolvedApp, facts: ContractFacts): boolean {
+  // Waiting would give all users to a version that the next release is meant to replace.
+  return (
+    keepsOld(servingOf(facts.desired)) || app.services.some((one) => progressOf(one, facts).state === 'stuck')
   );
 }

@@ -6,12 +6,12 @@ import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 import type { RolloutRequests } from '../scaling/canary/canary.ts';
 
-/**
- * A status as a client reports it. On a cluster, `problem` is the message of the `Stalled` condition, which a person
- * must fix.
- */
+/** A status as a client reports it. */
 export interface AppStatus extends Status {
+  /** What a person must fix: a rollback, or on a cluster whatever the `Stalled` condition says. */
   readonly problem?: string;
+  /** Machine only: identifies the desired version. */
+  readonly release?: string;
 }
 
 /** `full` adds figures that are expensive to collect, such as the number of sticky sessions per instance. */
@@ -37,6 +37,13 @@ export interface ApplicationControl {
   migrate(): Promise<AppStatus | undefined>;
 }
 
+export interface ApplyOptions {
+  /** The release replaces every instance. */
+  readonly hasNewCode?: boolean;
+  /** Whether failed migrations and a migration command run again. The default is true. */
+  readonly retriesMigrations?: boolean;
+}
+
 /** Where Prometheus scrapes an application on a machine. */
 export interface MetricsEndpoint {
   /** The host and port. */
@@ -51,7 +58,7 @@ export interface MetricsEndpoint {
  */
 export interface MachineControl extends ApplicationControl {
   /** Reloads the file. */
-  apply(shell: Readonly<Record<string, string>>): Promise<AppStatus | undefined>;
+  apply(shell: Readonly<Record<string, string>>, options?: ApplyOptions): Promise<AppStatus | undefined>;
   /** Returns what `apply` would do now. */
   preview(shell: Readonly<Record<string, string>>): Promise<readonly NamedPhasePlan[]>;
   /** Returns the traffic and the events of the last hour. */

@@ -4,10 +4,11 @@ import type { App } from '../app/model.ts';
 import { parseApp } from '../app/parse.ts';
 import type { ObjectObservation, Observation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
-import type { ClusterStep, ReleaseStep, UpkeepStep } from '../platform/step.ts';
+import type { ClusterStep, UpkeepStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile, type ReconcileResult, type ReconcileInput } from './reconcile.ts';
+import type { ReleaseStep } from '../release/state.ts';
 
 const APP = parseApp(
   'name: shop\nservices:\n  web: { image: web:1 }\n  pay: { image: pay:1 }\nroutes: { /: web }\n',

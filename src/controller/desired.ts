@@ -1,25 +1,13 @@
 /**
- * The desired state: the desired version, the active version, and manual overrides. A version becomes active once its
+ * The desired state: the desired version, the release state, and manual overrides. A version becomes active once its
  * migrations are applied. Until then the previous one stays active, so a failing migration holds back new instances and
  * leaves the old ones alone.
  */
-import type { ResolvedApp } from '../platform/platform.ts';
-import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
-import type { ReplicaSiteRole } from '../platform/replica-site-role.ts';
+import type { ControllerState, ResolvedApp } from '../platform/platform.ts';
+import type { ReleaseState } from '../release/state.ts';
 
-export interface Desired {
+export interface Desired<P = ResolvedApp>
+  extends ReleaseState<P>, Pick<ControllerState, 'scale' | 'rolloutRequests'> {
   /** The desired version. */
-  readonly latest: ResolvedApp;
-  readonly active?: ResolvedApp;
-  /** The last known good version. Only platforms with automatic rollback keep it. */
-  readonly accepted?: ResolvedApp;
-  /** Why the desired version was rolled back. It is not activated again until it changes. */
-  readonly refused?: string;
-  /** The set of migrations whose contract has begun. */
-  readonly contracting?: string;
-  readonly replica?: ReplicaSiteRole | undefined;
-  readonly canaries?: Canaries;
-  readonly rolloutRequests?: RolloutRequests;
-  /** The instance counts that `scale` has set, by service. */
-  readonly scale: Readonly<Record<string, number>>;
+  readonly latest: P;
 }

@@ -9,19 +9,33 @@ import type { JobObservation, JobStatus } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { PhaseInput } from './phase.ts';
 import { awaitedService } from './phases/dependencies.ts';
+import { awaitsVerdict, servingOf } from '../release/serving.ts';
 
 type JobFacts = Pick<PhaseInput, 'desired' | 'observed'>;
 
 /** Returns why no run of a job may start now. A run in progress continues. */
 export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
   const { desired, observed } = facts;
-  if (desired.replica !== undefined) return 'this is a replica site';
+  const { idle } = servingOf(desired);
+  if (idle !== undefined) return idle.reason;
   if (hasPendingMigrations(facts)) return 'migrations are pending';
   if (desired.active === undefined) return 'no version is active yet';
   if (!['ready', 'none'].includes(observed.database.state)) return 'the database is not ready';
   const service = desired.active.app.services.find(({ name }) => name === job.service);
   const awaited = service && awaitedService(service, observed);
-  return awaited && `${awaited} is not ready`;
+  return awaited === undefined ? lackOfCode(job, facts) : `${awaited} is not ready`;
+}
+
+/** Where code cannot be taken back, a job runs the last known good version until the new one has passed. */
+export function jobVersion({ desired, observed }: JobFacts): 'active' | 'accepted' {
+  return observed.lacksCode !== undefined && awaitsVerdict(servingOf(desired)) ? 'accepted' : 'active';
+}
+
+function lackOfCode({ name, service }: ScheduledJob, facts: JobFacts): string | undefined {
+  const version = jobVersion(facts);
+  const isKnown = facts.desired[version]?.app.jobs?.some((job) => job.name === name) === true;
+  const reason = isKnown ? facts.observed.lacksCode?.[version][service] : 'the job is new';
+  return reason && `it waits for a release to succeed, because ${reason}`;
 }
 
 /** A restore holds the migrations, and so the jobs. Applied migrations count until the version that they belong to is active. */

@@ -8,7 +8,7 @@ import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import type { PhaseInput } from './phase.ts';
 import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
-import type { CanaryWatch } from './canary-watch.ts';
+import type { CanaryWatch } from './canary/watch.ts';
 
 export interface PlanDependencies<P extends ResolvedApp, S extends Step> {
   readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'>;
@@ -25,7 +25,7 @@ export interface ReconcilePlan<S extends Step> extends PhaseInput {
 }
 
 export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
-  desired: Desired & { readonly latest: P; readonly active?: P },
+  desired: Desired<P>,
   { platform, phases: all, scaling, canaries }: PlanDependencies<P, S>,
 ): Promise<ReconcilePlan<S>> {
   const observed = await platform.observe(desired.latest, desired.active);

@@ -10,7 +10,7 @@ import type {
   RouterObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { componentOfStep, type AdmitStep, type MachineStep, type CanaryStep } from '../platform/step.ts';
+import { componentOfStep, type MachineStep } from '../platform/step.ts';
 import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
@@ -20,8 +20,9 @@ import type { PhaseInput } from './phase.ts';
 import { isSettled, MACHINE_PHASES, plan } from './plan.ts';
 import { drillCanary } from '../scaling/canary/drill-canary.ts';
 import { planOwners } from './phases/owners.ts';
-import { CanaryWatch } from './canary-watch.ts';
-import { withCanaries } from '../platform/canary-routing.ts';
+import { CanaryWatch } from './canary/watch.ts';
+import { servingOf, withServing } from '../release/serving.ts';
+import type { ReleaseStep } from '../release/state.ts';
 
 const app = parseApp(
   `name: test
@@ -61,7 +62,7 @@ function input(
   over: Partial<Desired> = {},
   tables: PhaseInput['tables'] = {},
 ): PhaseInput {
-  return { desired: { latest, active: latest, scale: {}, ...over }, observed, tables };
+  return { desired: { latest, active: latest, accepted: latest, scale: {}, ...over }, observed, tables };
 }
 
 function kinds(from: PhaseInput): string[] {
@@ -145,7 +146,7 @@ routes: { /: login }
   const active = { ...latest, app: parseApp(file, 'holdfast.yaml') };
   const ids = { canaryIds: ['login-2'], servingIds: ['login-2'] };
   const login = { ...drillCanary('l1', ['login-1'], 'token', NOW), ...ids, phase: 'starting' } as const;
-  const { structure } = withCanaries(active, { login });
+  const { structure } = withServing(active, servingOf({ canaries: { login } }));
   const router = { ...routerWith({ login: [server('login-2')] }), structure };
   const isSent = async (
     pages: InstanceObservation,
@@ -367,7 +368,7 @@ class SimulatedMachine {
     return observation({ now: this.now, instances: [...this.#instances.values()], router: this.#router });
   }
 
-  apply(step: AdmitStep | CanaryStep | MachineStep): void {
+  apply(step: ReleaseStep | MachineStep): void {
     switch (step.kind) {
       case 'start-instance': {
         const id = `${step.service}-${step.ordinal}`;
@@ -446,6 +447,8 @@ class SimulatedMachine {
       case 'order-certificate':
       case 'admit':
       case 'update-canaries':
+      case 'accept':
+      case 'roll-back':
     }
   }
 

@@ -7,15 +7,7 @@
  * starts and stops instances: Holdfast does on a machine, and Kubernetes does on a cluster, where the plan consists of
  * objects.
  */
-import {
-  isJobStep,
-  type AdmitStep,
-  type ClusterStep,
-  type MachineStep,
-  type ReleaseStep,
-  type Step,
-  type CanaryStep,
-} from '../platform/step.ts';
+import { isJobStep, type ClusterStep, type MachineStep, type Step } from '../platform/step.ts';
 import type { PhaseInput, PhasePlan } from './phase.ts';
 import { planBackup } from './phases/backup.ts';
 import { planContract } from './phases/contract.ts';
@@ -31,7 +23,8 @@ import { planMigrations } from './phases/migrations.ts';
 import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
-import { planCanaries } from './phases/canaries.ts';
+import { planCanaries } from './canary/phase.ts';
+import type { ReleaseStep } from '../release/state.ts';
 
 export interface NamedPhasePlan<S extends Step = Step> extends PhasePlan<S> {
   readonly name: string;
@@ -45,7 +38,7 @@ export interface Phase<S extends Step> {
 }
 
 /** The phases on a machine, where Holdfast starts and stops every process. */
-export const MACHINE_PHASES: readonly Phase<AdmitStep | CanaryStep | MachineStep>[] = [
+export const MACHINE_PHASES: readonly Phase<ReleaseStep | MachineStep>[] = [
   { name: 'database', plan: planDatabase },
   { name: 'migrations', plan: planMigrations },
   { name: 'ledger', plan: planLedger },
@@ -54,6 +47,7 @@ export const MACHINE_PHASES: readonly Phase<AdmitStep | CanaryStep | MachineStep
   { name: 'routes', plan: planRoutes },
   { name: 'backup', plan: planBackup },
   { name: 'jobs', plan: planJobs, isOptional: true },
+  { name: 'release', plan: planRelease, isOptional: true },
   { name: 'contract', plan: planContract },
 ];
 

@@ -16,7 +16,7 @@ import {
   type CanaryAccess,
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
-import { componentOfStep, type ClusterStep, type ReleaseStep, type Upkeep } from '../platform/step.ts';
+import { componentOfStep, type ClusterStep, type Upkeep } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { scalesByTraffic } from '../scaling/load.ts';
@@ -27,8 +27,8 @@ import { observeAndPlan } from './observe-and-plan.ts';
 import { CLUSTER_PHASES } from './plan.ts';
 import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
-import type { CanaryWatch } from './canary-watch.ts';
-import { canariesAfter, withdrawn, type Canaries } from '../scaling/canary/canary.ts';
+import type { CanaryWatch } from './canary/watch.ts';
+import { isReleaseStep, nextState, releaseStateOf, type ReleaseStep } from '../release/state.ts';
 
 /** What a reconciliation needs from the cluster. */
 export interface ReconcilePlatform<P extends ResolvedApp> {
@@ -102,9 +102,8 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired, observed });
   const problem = known.problem ?? preflightRefusal(observed);
-  const isWrong = (problem ?? known.refused) !== undefined;
   return {
-    status: isWrong ? { ...status, state: 'failing' } : status,
+    status: problem === undefined ? status : { ...status, state: 'failing' },
     leaving: observed.instances.some(({ state }) => state === 'leaving'),
     ...(desired.active?.app.services.some(scalesByTraffic) === true ? { followsLoad: true } : {}),
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
@@ -151,7 +150,7 @@ type PlannedStep = ReleaseStep | ClusterStep;
 interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
   readonly settings: ControllerState;
   readonly observed: Observation;
-  readonly desired: Desired & { readonly latest: P; readonly active?: P };
+  readonly desired: Desired<P>;
 }
 
 /**
@@ -169,7 +168,7 @@ async function carryOut<P extends ResolvedApp>(
     if (denied.has(componentOfStep(step))) continue;
     if (!mayAct()) break;
     tell(step);
-    if (isRelease(step)) {
+    if (isReleaseStep(step)) {
       // The remaining steps were planned for the old state, so the next reconciliation plans them again.
       await store.save(settingsAfter(step, settings, desired, observed));
       done(step);
@@ -227,7 +226,7 @@ async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
 }
 
 interface PreparedVersions<P extends ResolvedApp> {
-  readonly desired?: Desired & { readonly latest: P; readonly active?: P };
+  readonly desired?: Desired<P>;
   readonly problem?: string;
   readonly lacksSecret?: boolean;
 }
@@ -245,17 +244,9 @@ function prepared<P extends ResolvedApp>(
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
   if (desired === undefined) return problem;
-  const { scale, refused, contracting, canaries, rolloutRequests, replica } = settings;
-  const known = defined({
-    active,
-    accepted: usable(platform, settings.accepted),
-    refused,
-    contracting,
-    canaries,
-    rolloutRequests,
-    replica,
-  });
-  return { desired: { latest: desired, scale, ...known }, ...problem };
+  const { scale, rolloutRequests } = settings;
+  const state = { ...releaseStateOf(settings), active, accepted: usable(platform, settings.accepted) };
+  return { desired: { ...state, latest: desired, scale, rolloutRequests }, ...problem };
 }
 
 /**
@@ -276,75 +267,25 @@ function attempt<P extends ResolvedApp>(platform: ReconcilePlatform<P>, app: App
   }
 }
 
-function isRelease(step: ReleaseStep | ClusterStep): step is ReleaseStep {
-  return ['admit', 'accept', 'roll-back', 'update-canaries'].includes(step.kind);
-}
-
+/** A stored version that cannot be prepared at the moment stays stored. */
 function settingsAfter(
   step: ReleaseStep,
   settings: ControllerState,
   desired: Desired,
-  observed: Observation,
-): ControllerState {
-  const { refused: _, ...kept } = settings;
-  const { latest, active, accepted } = desired;
-  switch (step.kind) {
-    case 'admit': {
-      if (step.isRoleOnly === true) return { ...settings, replica: step.replica };
-      const { contracting, ...others } = kept;
-      return {
-        ...(contracting === latest.migrationSet ? kept : others),
-        active: latest.app,
-        replica: step.replica,
-        canaries:
-          (step.replica ?? settings.replica) === undefined
-            ? releasedCanaries(settings, desired, observed)
-            : {},
-      };
-    }
-    case 'update-canaries':
-      return { ...settings, canaries: step.canaries };
-    case 'accept':
-      return { ...kept, ...defined({ accepted: active?.app }) };
-    case 'roll-back':
-      // Only the active version is refused. A newer desired version has not been tried yet.
-      return {
-        ...kept,
-        canaries: withdrawnCanaries(desired, step.reason),
-        ...defined({ active: accepted?.app, refused: active === latest ? step.reason : undefined }),
-      };
-  }
-}
-
-function releasedCanaries(
-  { isRollback }: ControllerState,
-  desired: Desired,
-  observed: Observation,
-): Canaries {
-  return isRollback
-    ? withdrawnCanaries(desired, 'a rollback has replaced it')
-    : begunCanaries(desired, observed);
-}
-
-function begunCanaries(
-  { latest, active, accepted, canaries = {} }: Desired,
   { instances, now }: Observation,
-): Canaries {
-  // The users of a promoted canary have left the last known good version, so they must not be compared with it.
-  const isNewVersion = ({ name }: { name: string }): boolean =>
-    active === accepted || canaries[name]?.phase !== 'promoted';
-  return canariesAfter(canaries, {
-    stable: accepted,
-    next: latest,
-    isNewVersion,
+): ControllerState {
+  const context = {
+    latest: desired.latest,
+    isRollback: settings.isRollback,
     instances,
     now,
     token: randomUUID,
-  });
-}
-
-/** A promoted canary's old instances may be gone, so its users go back by an ordinary rolling update. */
-function withdrawnCanaries({ canaries = {} }: Desired, reason: string): Canaries {
-  const unfinished = Object.entries(canaries).filter(([, { phase }]) => phase !== 'promoted');
-  return Object.fromEntries(unfinished.map(([name, canary]) => [name, withdrawn(canary, reason)]));
+  };
+  const { active, accepted, ...state } = nextState(desired, step, context);
+  return {
+    ...settings,
+    ...state,
+    active: active?.app ?? settings.active,
+    accepted: accepted?.app ?? settings.accepted,
+  };
 }

@@ -1,6 +1,6 @@
 /** Decides what the role of its site means for an application. Pure. */
 import type { PhaseInput, PhasePlan } from './phase.ts';
-import type { AdmitStep } from '../platform/step.ts';
+import type { AdmitStep } from '../release/state.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../base/defined.ts';
 import type { SiteStatus } from '../backup/report.ts';

@@ -4,11 +4,9 @@ import { restoreAdvice } from '../backup/messages.ts';
 import { volumesWithoutBackup } from '../backup/unprotected-volumes.ts';
 import { defined } from '../base/defined.ts';
 import { hostAndPort } from '../base/host-and-port.ts';
-import { percentile, total } from '../base/latency-buckets.ts';
 import { isDataLost } from '../database/recovery/lost-data.ts';
 import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
 import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
-import type { RolloutStatus } from '../platform/rollout-status.ts';
 import {
   COMPONENT_SCHEMAS,
   type ComponentName,
@@ -19,22 +17,18 @@ import {
 } from '../platform/status.ts';
 import { isReplicated, type ReplicatedTable } from '../routing/handoff/replicated-table.ts';
 import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
-import { PREVIEW_HEADER } from '../routing/router/config/canary-lines.ts';
 import { latestLoss, type LostSessions, type TableChange } from '../routing/table-history.ts';
 import { WARM } from '../routing/warm-up.ts';
-import { hasAborted, isRolledBack, isUnderWay } from '../scaling/canary/canary.ts';
-import type { VersionTraffic } from '../scaling/canary/compare.ts';
-import { stageOf } from '../scaling/canary/verdict.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
-import { previewTokens } from './canary-watch.ts';
 import { contractStatus } from './contract.ts';
 import type { Desired } from './desired.ts';
 import { jobStatuses } from './jobs.ts';
 import type { PhaseInput } from './phase.ts';
-import { describeCanary, judgeCanaries, type JudgedCanary } from './phases/canaries.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
 import { siteRole } from './site-role.ts';
+import { servingOf } from '../release/serving.ts';
+import { canaryStatus } from './canary/status.ts';
 
 export interface StatusInput extends PhaseInput {
   readonly phases: readonly NamedPhasePlan[];
@@ -45,7 +39,7 @@ export interface StatusInput extends PhaseInput {
 }
 
 export function statusOf(input: StatusInput): Status {
-  const { desired, observed, phases, atWork } = input;
+  const { desired, observed, phases } = input;
   const { app } = desired.latest;
 
   const waiting = phases
@@ -56,7 +50,7 @@ export function statusOf(input: StatusInput): Status {
   return {
     name: app.name,
     url: observed.router.url ?? null,
-    state: isSettled(phases) && !atWork ? 'ready' : hasFailed(input) ? 'failing' : 'changing',
+    state: stateOf(input),
     services: [...names].map((name) => serviceStatus(name, input)),
     ...defined({
       jobs: jobStatuses(input),
@@ -85,7 +79,7 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
       ...defined({ contract: contractStatus(input) }),
     },
   };
-  if (desired.replica !== undefined) delete facts.ledger;
+  if (servingOf(desired).idle !== undefined) delete facts.ledger;
   if (siteRole(input) === 'replica') facts.migrations = { state: 'none', applied: 0, pending: 0 };
   const statuses = COMPONENT_NAMES.flatMap((name) => {
     const own: Readonly<Record<string, unknown>> | undefined = facts[name];
@@ -107,12 +101,19 @@ function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundan
   return warnings.length === 0 ? {} : { redundancy: warnings };
 }
 
+function stateOf(input: StatusInput): Status['state'] {
+  if (input.desired.refused !== undefined) return 'failing';
+  if (isSettled(input.phases) && !input.atWork) return 'ready';
+  // The status of a release that is about to be rolled back would lack that outcome.
+  const goesBack = input.phases.some(({ steps }) => steps.some(({ kind }) => kind === 'roll-back'));
+  return hasFailed(input) && !goesBack ? 'failing' : 'changing';
+}
+
 /** Whether something is wrong that waiting is unlikely to fix. */
 function hasFailed(input: StatusInput): boolean {
   const { desired, observed } = input;
   return (
     desired.active?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
-    (hasAborted(desired.canaries) && desired.active === desired.latest) ||
     // The application serves and can be released without its backups.
     COMPONENT_NAMES.some((name) => name !== 'backup' && isFailedState(observed[name]?.state)) ||
     observed.instances.some(
@@ -148,7 +149,9 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
     name,
     stateful: service?.stateful !== undefined,
     wanted:
-      service === undefined || desired.replica !== undefined ? 0 : instanceCount(service, desired.scale),
+      service === undefined || servingOf(desired).idle !== undefined
+        ? 0
+        : instanceCount(service, desired.scale),
     ready: instances.filter((instance) => instance.state === 'ready').length,
     ...(table === undefined
       ? {}
@@ -277,43 +280,4 @@ function given<T extends object, K extends keyof T>(from: T, keys: readonly K[])
   return Object.fromEntries(
     keys.flatMap((key) => (from[key] === undefined ? [] : [[key, from[key]]])),
   ) as Pick<T, K>;
-}
-
-/** Reports a service's canary in the status. */
-function canaryStatus(name: string, input: PhaseInput): RolloutStatus | undefined {
-  const judged = judgeCanaries(input).find(({ service }) => service.name === name);
-  if (judged === undefined) return undefined;
-  const { canary, service } = judged;
-  const comparison = input.evidence?.get(name)?.comparison;
-  return {
-    state: stateOf(judged),
-    share: canary.share,
-    steps: service.rollout?.steps ?? [],
-    since: canary.since,
-    stage: stageOf(canary),
-    message: describeCanary(judged),
-    ...(isUnderWay(canary) && { preview: `${PREVIEW_HEADER}: ${previewTokens(input.desired.canaries)}` }),
-    stable: figuresOf(canary.stableIds, comparison?.stable),
-    canary: figuresOf(canary.canaryIds, comparison?.canary),
-  };
-}
-
-function stateOf({ canary, verdict }: JudgedCanary): RolloutStatus['state'] {
-  if (isRolledBack(canary)) return 'aborted';
-  if (verdict?.kind === 'pause') return 'paused';
-  return canary.phase === 'serving' || canary.phase === 'promoted' ? canary.phase : 'starting';
-}
-
-function figuresOf(
-  instances: readonly string[],
-  traffic: VersionTraffic | undefined,
-): RolloutStatus['stable'] {
-  const { requests = 0, errors = 0, latency = [] } = traffic ?? {};
-  const ms = (percent: number): number => Math.ceil(percentile(latency, percent));
-  return {
-    instances,
-    requests,
-    errors,
-    ...(total(latency) > 0 && { p50: ms(50), p95: ms(95), p99: ms(99) }),
-  };
 }

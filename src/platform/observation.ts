@@ -314,6 +314,8 @@ export interface Observation {
   readonly ledger?: LedgerObservation;
   /** Absent if the application has no backups. */
   readonly backup?: BackupObservation;
+  /** Machine only: why a service of an earlier version than the desired one cannot be started from its folder. */
+  readonly lacksCode?: Readonly<Record<'active' | 'accepted', Readonly<Record<string, string>>>>;
   /** Machine only: the services that a restore needs stopped. */
   readonly stopped?: readonly string[];
   /** Kubernetes only: why a service's volume cannot be changed as requested. */

@@ -3,36 +3,28 @@
  * only observes and executes steps, and holds no desired state of its own.
  */
 import { OperationError, UserError } from '../base/errors.ts';
-import type { App, SmokeRequest } from '../app/model.ts';
+import type { App, Service, SmokeRequest } from '../app/model.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
-import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../scaling/canary/canary.ts';
 import type { VersionCounters } from '../routing/router/router-state.ts';
 import type { SmokeResult } from './smoke-request.ts';
-import type { ReplicaSiteRole } from './replica-site-role.ts';
+import type { Serving } from '../release/serving.ts';
+import type { ReleaseState, Version } from '../release/state.ts';
 
 /** An application with everything resolved that depends on the platform. */
-export interface ResolvedApp {
-  /** On a machine, `asRouted` adds it. */
-  readonly replica?: ReplicaSiteRole;
-  readonly app: App;
-  /** The revision hash of each service. */
-  readonly templates: Readonly<Record<string, string>>;
-  /** The hash of the migration files. It is absent without migrations. */
-  readonly migrationSet?: string;
+export interface ResolvedApp extends Version {
   /**
    * Whether the controller must hold instances back until the migrations are applied, because they cannot wait by
    * themselves.
    */
   readonly startsAfterMigrations?: boolean;
-  /** The version of the last contract migration, on a platform where it is part of the revision hashes. */
-  readonly contract?: string;
   /** The hash of the router's structure, which covers the listener, services and routes but not the instances. */
   readonly structure: string;
-  /** The canaries that `structure` covers. */
-  readonly canaries?: Canaries;
+  /** Where traffic goes, which `structure` covers. On a machine, `withServing` adds it. */
+  readonly serving?: Serving;
 }
 
 /** The controller's access to the routers during a canary. Neither method throws. */
@@ -50,6 +42,14 @@ export interface ActiveAppState<P extends ResolvedApp> {
   readonly prepared?: P;
 }
 
+export interface CodeQuestion {
+  readonly service: Service;
+  /** The version that the service belongs to, and the desired one. */
+  readonly apps: readonly App[];
+  /** In ms since the epoch. */
+  readonly since: number;
+}
+
 export interface Platform<P extends ResolvedApp = ResolvedApp> {
   /**
    * Resolves an application's values and files.
@@ -58,13 +58,15 @@ export interface Platform<P extends ResolvedApp = ResolvedApp> {
    * @throws UserError when something that the file refers to is missing
    */
   prepare(app: App, restarts: Readonly<Record<string, number>>, state?: ActiveAppState<P>): Promise<P>;
-  /** Observes the current state of the desired and the active application. */
-  observe(desired: P, active: P | undefined): Promise<Observation>;
+  /** Observes the current state of the desired and the active application. Instances of `accepted` keep its health checks. */
+  observe(desired: P, active: P | undefined, accepted?: P): Promise<Observation>;
   /**
    * Executes one step.
    * @throws OperationError when the step fails; the next reconciliation plans again
    */
   apply(step: MachineStep, desired: P, active: P | undefined): Promise<void>;
+  /** Returns a file of the service's code that has changed, if there is one. It does not throw. */
+  changedCode(question: CodeQuestion): Promise<string | undefined>;
   canaryAccess?(active: P): CanaryAccess | undefined;
   /** Returns the last published owner table of each service. */
   tables(): Readonly<Record<string, OwnerTable>>;
@@ -92,24 +94,20 @@ export class ResolvedAppOutdated extends OperationError {}
 export class SecretIsMissing extends UserError {}
 
 /** The state that the controller persists across its own restarts. */
-export interface ControllerState {
-  /** The active application. */
-  readonly active?: App;
-  /** The active application's `ResolvedApp.contract`. */
-  readonly contract?: string;
-  /** Kubernetes only: the last known good application, and the reason why the desired one was rolled back. */
-  readonly accepted?: App;
-  readonly refused?: string;
-  /** The migration set whose contract phase has started. */
-  readonly contracting?: string;
-  readonly replica?: ReplicaSiteRole | undefined;
-  readonly canaries?: Canaries;
-  /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
-  readonly isRollback?: true;
-  readonly rolloutRequests?: RolloutRequests;
+export interface ControllerState extends ReleaseState<App> {
+  /** The instance counts that `scale` has set, by service. */
   readonly scale: Readonly<Record<string, number>>;
   /** The number of manual restarts of each service, which is part of its revision hash. */
   readonly restarts: Readonly<Record<string, number>>;
+  readonly rolloutRequests?: RolloutRequests | undefined;
+  /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
+  readonly isRollback?: true;
+  /** Machine only: what identifies the code of each stored version. */
+  readonly code?: Readonly<Record<'active' | 'accepted', Pick<Version, 'contract' | 'restarts'>>>;
+  /** Machine only: when the instances of each revision had read their code, in ms since the epoch. */
+  readonly loadedAt?: Readonly<Record<string, number>> | undefined;
+  /** Machine only: the version that was refused, and when. */
+  readonly refusal?: { readonly version: string; readonly at: number } | undefined;
 }
 
 export interface ControllerStateStore {

@@ -1,20 +1,8 @@
-/** What the controller stores while its site is a replica. It outlasts a promotion until the migrations are applied. Pure. */
-import { shortDigest } from '../base/digest.ts';
+/** Refuses a spec that a site cannot run. Pure. */
 import { UserError } from '../base/errors.ts';
 import { isBucket } from '../app/backup-location.ts';
 import type { App } from '../app/model.ts';
-
-export interface ReplicaSiteRole {
-  /** The URL to which the router forwards every request. */
-  readonly forwardTo?: string | undefined;
-  /** It may still stay the primary site, and then goes on with the version that it had. */
-  readonly isLeaving?: true;
-}
-
-/** Returns the hash of a router's structure with this role, which takes effect by a reload. */
-export function structureAs(structure: string, replica: ReplicaSiteRole | undefined): string {
-  return replica === undefined ? structure : shortDigest(JSON.stringify([structure, replica.forwardTo]));
-}
+import type { ReplicaSiteRole } from '../release/state.ts';
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */
 export function requireSiteKey({ backup }: App, replica: ReplicaSiteRole | undefined): void {

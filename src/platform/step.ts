@@ -7,34 +7,7 @@ import { jobId } from '../app/jobs/job-id.ts';
 import type { HandoffStep } from '../routing/handoff/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
-import type { Canaries } from '../scaling/canary/canary.ts';
-import type { ReplicaSiteRole } from './replica-site-role.ts';
-
-/** Makes the desired spec active, so that instances are started from it from now on. */
-export interface AdmitStep {
-  readonly kind: 'admit';
-  /** The version becomes active without its migrations, and nothing of it runs but the router. */
-  readonly replica?: ReplicaSiteRole;
-  /** Only the site's role changes, and the active version stays. */
-  readonly isRoleOnly?: boolean;
-}
-
-/** Stores the next state of all canaries. */
-export interface CanaryStep {
-  readonly kind: 'update-canaries';
-  readonly canaries: Canaries;
-  /** One sentence for each change of a phase or share. */
-  readonly changes: readonly string[];
-}
-
-/** The steps in the life of a release. Only Kubernetes accepts and rolls back releases. */
-export type ReleaseStep =
-  | AdmitStep
-  | CanaryStep
-  /** Marks the active release, which is now ready, as the last known good one. */
-  | { readonly kind: 'accept' }
-  /** Makes the last known good release active again, because the current one did not become ready. */
-  | { readonly kind: 'roll-back'; readonly reason: string };
+import type { ReleaseStep } from '../release/state.ts';
 
 export interface PublishTableStep {
   readonly kind: 'publish-table';

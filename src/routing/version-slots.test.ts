@@ -16,8 +16,8 @@ test('the new version has exactly its share of the slots, however many instances
   const property = fc.property(steps, (changes) => {
     let table = steadyTable(undefined, 'web', equallyWeighted(named('old', 3)));
     for (const [share, old, fresh] of changes) {
-      const split = { boundary: slotsOfShare(share), canaryIds: named('new', fresh) };
-      const ids = [...named('old', old), ...split.canaryIds];
+      const split = { boundary: slotsOfShare(share), newIds: named('new', fresh) };
+      const ids = [...named('old', old), ...split.newIds];
       table = splitTable(table, ids, split);
       const { owners, slots } = table;
       assert.ok(slots.every((owner, slot) => owners[owner]?.startsWith('new') === slot < split.boundary));

@@ -16,7 +16,7 @@ import { nextTable } from './tables/member.ts';
 export interface SlotSplit {
   readonly boundary: number;
   /** The ids of the new version's instances. */
-  readonly canaryIds: readonly string[];
+  readonly newIds: readonly string[];
 }
 
 interface Versions {
@@ -44,7 +44,7 @@ export function moveWithinVersions(
 export function splitTable(
   previous: OwnerTable,
   ids: readonly string[],
-  { boundary, canaryIds }: SlotSplit,
+  { boundary, newIds }: SlotSplit,
 ): OwnerTable {
   const members = ids.toSorted();
   // One more member holds the slots of former owners, and gives all of them away.
@@ -53,7 +53,7 @@ export function splitTable(
   const owners = previous.slots.map((owner) => places[owner] ?? former);
   const draft = { owners, seconds: new Uint16Array(), members: [...members, ''] };
   const { canary = [], stable = [] } = Object.groupBy(members.keys(), (at) =>
-    canaryIds.includes(members[at] ?? '') ? 'canary' : 'stable',
+    newIds.includes(members[at] ?? '') ? 'canary' : 'stable',
   );
   if (stable.length === 0) return previous;
   const constraints = { givers: [...draft.members.keys()], postponed: new Set<number>() };

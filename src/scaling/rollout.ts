@@ -60,7 +60,7 @@ export type InstanceStep =
       readonly service: string;
       readonly ordinal: number;
       readonly reason: string;
-      /** During a canary: the revision to start, if it is not the active one. */
+      /** Starts the last known good version under this revision, instead of the active one. */
       readonly revision?: string;
     }
   | {

@@ -101,6 +101,30 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + inSoak(15, 1); seed += 1)
     for (const { deployments } of [good, bad]) assert.equal(deployments.length, 3);
   });
 
+test('a release ends the same way, in whichever reconciliation its controller is killed', async () => {
+  const calm = { act: 'round', who: 0 } as const;
+  for (const [number, expected] of [
+    [GOOD, [0, 10, 50, 100]],
+    [BAD, [0, 10, 0]],
+  ] as const)
+    for (let [fatal, turn] = [FIRST_SEED % inSoak(1, 9), Infinity]; fatal < turn; fatal += inSoak(1, 9)) {
+      const simulation = new Simulation();
+      addTraffic(simulation);
+      simulation.want(specWith(1, undefined));
+      await simulation.settle();
+      simulation.want(specWith(number, ROLLOUT));
+      const outcome = number === GOOD ? 'Ready' : 'RolledBack';
+      for (turn = 0; turn === 0 || simulation.condition(outcome)?.status !== 'True'; turn += 1) {
+        assert.ok(turn < 200, 'the release ends');
+        const round = { ...calm, hears: simulation.kinds };
+        // Each controller in this turn makes one write, and dies.
+        const killed = Array.from({ length: turn === fatal ? 8 : 0 }, () => ({ ...round, dieAfter: 1 }));
+        await disturb(simulation, [...killed, round, { act: 'tick' }]);
+      }
+      assert.deepEqual(exposure(simulation), expected, `killed in reconciliation ${fatal}`);
+    }
+});
+
 test('without rollout, users reach both versions at random', async () => {
   assert.ok(exposure(await released(FIRST_SEED, GOOD)).includes('mixed'));
 });

@@ -23,7 +23,7 @@ import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
-import { CanaryWatch } from '../../src/controller/canary-watch.ts';
+import { CanaryWatch } from '../../src/controller/canary/watch.ts';
 
 export const KINDS: readonly ResourceKind[] = [
   'App',

@@ -7,7 +7,6 @@ import { isJobId } from '../../app/jobs/job-id.ts';
 import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { untilTick } from '../../base/sleep.ts';
-import { asRouted } from '../../platform/canary-routing.ts';
 import type { Observation } from '../../platform/observation.ts';
 import {
   ResolvedAppOutdated,
@@ -15,30 +14,31 @@ import {
   type Platform,
   type ResolvedApp,
 } from '../../platform/platform.ts';
-import type { Status } from '../../platform/status.ts';
-import {
-  componentOfStep,
-  describeStep,
-  type AdmitStep,
-  type CanaryStep,
-  type MachineStep,
-  type ScaleStep,
-} from '../../platform/step.ts';
-import type { ExplainRequest, Explanation } from '../../routing/explain.ts';
+import { describeStep, componentOfStep, type MachineStep, type ScaleStep } from '../../platform/step.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { TableChange } from '../../routing/table-history.ts';
-import { CanaryWatch } from '../canary-watch.ts';
-import { announcedContract, downgradeBlocker } from '../contract.ts';
+import { downgradeBlocker } from '../contract.ts';
 import { LoadScaling } from '../load-scaling.ts';
 import { observeAndPlan } from '../observe-and-plan.ts';
-import type { PhaseInput } from '../phase.ts';
-import { isSettled, MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
+import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../plan.ts';
 import { ReconcileCounts } from '../reconcile-counts.ts';
 import { statusOf, withStickySessions } from '../status.ts';
-import { DesiredStore, type MachineDesired } from './desired-store.ts';
+import { DesiredStore } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
 import { explainOnMachine } from './explain.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
+import { CanaryWatch } from '../canary/watch.ts';
+import type { PhaseInput } from '../phase.ts';
+import { servingOf, withServing } from '../../release/serving.ts';
+import { isReleaseStep, type ReleaseStep } from '../../release/state.ts';
+import type { Desired } from '../desired.ts';
+import type { AppStatus } from '../control.ts';
+import { jobVersion } from '../jobs.ts';
+import { CodeWatch } from './code-watch.ts';
+import { defined } from '../../base/defined.ts';
+import { shortDigest } from '../../base/digest.ts';
+import { firstSteps } from './first-steps.ts';
 
 /** The longest pause between two reconciliations, during a change and at rest, in ms. */
 const BUSY_INTERVAL = 100;
@@ -46,7 +46,10 @@ const IDLE_INTERVAL = 2_000;
 /** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
 
-type PlannedStep = AdmitStep | CanaryStep | MachineStep;
+const AFTER_ROLLBACK =
+  'Fix the code or the file, or restore the previous ones, then: holdfast up --detach --restart';
+
+type PlannedStep = ReleaseStep | MachineStep;
 
 /**
  * The interruptible pause between two reconciliations. Calling `end` before `take` skips the next pause, so no wake-up
@@ -84,10 +87,12 @@ export class Controller<P extends ResolvedApp> {
   readonly #pause = new Pause();
   readonly #scaling = new LoadScaling();
   readonly #canaries = new CanaryWatch();
+  readonly #code: CodeWatch;
   readonly #atWork = new RunningSteps({
     failed: (part, error) => this.#failed(part, error),
     ended: () => this.#pause.end(),
   });
+  #planned: Desired<P> | undefined;
   #observed: Observation | undefined;
   #phases: readonly NamedPhasePlan<PlannedStep>[] = [];
   #evidence: PhaseInput['evidence'];
@@ -97,19 +102,21 @@ export class Controller<P extends ResolvedApp> {
   constructor(platform: Platform<P>, store: ControllerStateStore) {
     this.#platform = platform;
     this.store = new DesiredStore(platform, store, () => this.#pause.end());
+    this.#code = new CodeWatch(platform, () => this.#pause.end());
   }
 
   /**
-   * Sets the desired version.
+   * Sets the desired version. With `hasNewCode`, it replaces every instance.
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
-  async want(app: App, onAccepted?: () => void): Promise<void> {
-    await this.store.want(app, (latest) => {
+  async want(app: App, { hasNewCode = false, onAccepted = (): void => undefined } = {}): Promise<void> {
+    const check = (latest: P): void => {
       const [desired, observed] = [this.store.desired, this.#observed];
       const closed = desired && observed && downgradeBlocker(latest, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
-      onAccepted?.();
-    });
+      onAccepted();
+    };
+    await this.store.want(app, check, hasNewCode);
   }
 
   /**
@@ -121,25 +128,33 @@ export class Controller<P extends ResolvedApp> {
     return explainOnMachine(question, { app, platform: this.#platform, observed: this.#observed });
   }
 
-  status(): Status | undefined {
+  status(): AppStatus | undefined {
     const { desired } = this.store;
     if (desired === undefined || this.#observed === undefined) return undefined;
     const tables = this.#platform.tables();
     const atWork = this.#atWork.parts.some((part) => part !== 'contract' && !isJobId(part));
     const history = (service: string): readonly TableChange[] => this.#platform.history(service);
-    return statusOf({
+    const status = statusOf({
       desired,
       observed: this.#observed,
       phases: this.#phases,
       evidence: this.#evidence,
       tables,
       history,
-      atWork,
+      // The phases describe the state that they were planned for.
+      atWork: atWork || this.#planned?.latest !== desired.latest || this.#planned.active !== desired.active,
     });
+    const { app, restarts, migrationSet } = desired.latest;
+    const problem = desired.refused && `the release was rolled back: ${desired.refused}\n${AFTER_ROLLBACK}`;
+    return {
+      ...status,
+      release: shortDigest(JSON.stringify([app, restarts, migrationSet])),
+      ...defined({ problem }),
+    };
   }
 
   /** Returns the status with sticky session counts. This is slower, because the router reads its whole stick table. */
-  async fullStatus(): Promise<Status | undefined> {
+  async fullStatus(): Promise<AppStatus | undefined> {
     const status = this.status();
     if (status?.router.state !== 'ready') return status;
     const pinned = status.services.filter(({ stateful, copies }) => stateful && copies === undefined);
@@ -162,10 +177,13 @@ export class Controller<P extends ResolvedApp> {
     const desired = this.store.desiredWith(await this.store.prepare(app));
     // Observing for another version would disturb a running controller, so its last observation is used.
     const observed = this.#observed ?? (await this.#platform.observe(desired.latest, desired.active));
-    return firstSteps(
-      { desired, observed, tables: this.#platform.tables() },
-      this.store.canariesWith(desired.latest),
-    );
+    return firstSteps({ desired, observed, tables: this.#platform.tables() });
+  }
+
+  /** Returns the version from which a job starts now. */
+  jobVersion(): P | undefined {
+    const [{ desired }, observed] = [this.store, this.#observed];
+    return observed && desired?.[jobVersion({ desired, observed })];
   }
 
   /**
@@ -209,14 +227,14 @@ export class Controller<P extends ResolvedApp> {
     for (const resolve of waiters) resolve();
   }
 
-  async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
+  async #planAndBegin(desired: Desired<P>): Promise<void> {
     const platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'> = {
-      observe: async (latest, active) =>
-        withUsers(
-          await this.#platform.observe(latest, active && asRouted(active, desired)),
-          desired,
-          (service) => this.#usersOf(service),
-        ),
+      observe: async (latest, active) => {
+        const served = active && withServing(active, servingOf(desired));
+        const seen = await this.#platform.observe(latest, served, desired.accepted);
+        const lacksCode = this.#code.observe(desired, this.store.loadedAt);
+        return withUsers({ ...seen, lacksCode }, desired, (service) => this.#usersOf(service));
+      },
       canaryAccess: (active) => this.#platform.canaryAccess?.(active),
       tables: () => this.#platform.tables(),
     };
@@ -227,13 +245,13 @@ export class Controller<P extends ResolvedApp> {
       canaries: this.#canaries,
     });
     for (const event of changesBetween(this.#observed, round.observed)) this.#notify(event);
+    this.#planned = desired;
     this.#observed = round.observed;
     this.#phases = round.phases;
     this.#evidence = round.evidence;
-    this.store.instances = round.observed.instances;
     for (const step of round.steps)
       if (step.kind === 'scale-service') this.#scale(step);
-      else this.#begin(step, desired);
+      else this.#begin(step, desired, round.observed);
   }
 
   /** The reconciliation does not wait for this, because it may be queued behind the slow preparation of a new file. */
@@ -244,29 +262,23 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
-  #begin(step: PlannedStep, desired: MachineDesired<P>): void {
+  #begin(step: PlannedStep, desired: Desired<P>, observed: Observation): void {
     if (step.kind === 'migrate' && desired.latest !== this.store.desired?.latest) return;
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
-    this.#atWork.begin(part, () => this.#apply(step, desired));
+    this.#atWork.begin(part, () => this.#apply(step, desired, observed));
   }
 
-  async #apply(step: PlannedStep, desired: MachineDesired<P>): Promise<void> {
-    const { latest, active, canaries } = desired;
-    if (step.kind === 'admit')
-      return step.isRoleOnly === true
-        ? this.store.setRole(step.replica)
-        : this.store.admit(latest, step.replica);
-    if (step.kind === 'update-canaries') return this.store.updateCanaries(canaries, step.canaries);
-    const routed = active && asRouted(active, desired);
-    if (routed !== undefined && step.kind === 'start-instance' && step.revision !== undefined)
-      return this.#platform.apply(
-        step,
-        latest,
-        await this.store.withOldVersion(routed, step.service, step.revision),
-      );
-    return this.#platform.apply(step, latest, routed);
+  async #apply(step: PlannedStep, desired: Desired<P>, observed: Observation): Promise<void> {
+    if (isReleaseStep(step)) return this.store.advance(step, desired, observed);
+    const { latest, active, accepted } = desired;
+    if (step.kind === 'start-job') return this.#platform.apply(step, latest, this.jobVersion());
+    if (accepted !== undefined && step.kind === 'start-instance' && step.revision !== undefined) {
+      const templates = { ...accepted.templates, [step.service]: step.revision };
+      return this.#platform.apply(step, latest, { ...accepted, templates });
+    }
+    return this.#platform.apply(step, latest, active && withServing(active, servingOf(desired)));
   }
 
   async #failed(part: string, error: unknown): Promise<void> {
@@ -288,23 +300,4 @@ export class Controller<P extends ResolvedApp> {
   #isBusy(): boolean {
     return !isSettled(this.#phases) && Date.now() - this.#lastChange < BUSY_FOR;
   }
-}
-
-/**
- * Plans the first steps for a version without applying them, for `up --dry-run`.
- * @param begun the canaries that the version would have once it is active
- */
-function firstSteps(
-  input: PhaseInput,
-  begun: Pick<PhaseInput['desired'], 'canaries'> = {},
-): readonly NamedPhasePlan[] {
-  const { latest, scale, active } = input.desired;
-  const now = plan(MACHINE_PHASES, input);
-  // If the desired version could be activated at once, the plan shows what would follow from that.
-  const isAdmitted = now.some((phase) => phase.steps.some((step) => step.kind === 'admit'));
-  const phases = isAdmitted
-    ? plan(MACHINE_PHASES, { ...input, desired: { latest, scale, active: latest, ...begun } })
-    : now;
-  const announced = announcedContract(latest, active);
-  return phases.map((phase) => (phase.name === 'contract' ? { ...phase, waiting: announced } : phase));
 }

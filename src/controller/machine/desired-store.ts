@@ -1,41 +1,36 @@
 /**
- * Holds the desired version, the active version and the overrides of an application on a machine. Changes are
+ * Holds the desired version, the release state and the overrides of an application on a machine. Changes are
  * serialised, and are saved before they take effect.
  */
 import { randomUUID } from 'node:crypto';
 import pLimit from 'p-limit';
-import type { App, Service } from '../../app/model.ts';
-import { defined } from '../../base/defined.ts';
+import type { App } from '../../app/model.ts';
+import { shortDigest } from '../../base/digest.ts';
 import { UserError } from '../../base/errors.ts';
+import type { Observation } from '../../platform/observation.ts';
 import type {
-  Platform,
-  ResolvedApp,
   ControllerState,
   ControllerStateStore,
+  Platform,
+  ResolvedApp,
 } from '../../platform/platform.ts';
+import { requireSiteKey } from '../../platform/replica-site-role.ts';
+import { nextState, releaseStateOf, type ReleaseState, type ReleaseStep } from '../../release/state.ts';
 import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
-import {
-  canariesAfter,
-  type Canaries,
-  type Release,
-  type RolloutRequests,
-} from '../../scaling/canary/canary.ts';
-import { type ReplicaSiteRole, requireSiteKey } from '../../platform/replica-site-role.ts';
 
-export type MachineDesired<P> = Desired & { readonly latest: P; readonly active?: P };
+type Restarts = ControllerState['restarts'];
+type Overrides = Pick<ControllerState, 'scale' | 'restarts' | 'rolloutRequests' | 'loadedAt' | 'refusal'>;
 
 export class DesiredStore<P extends ResolvedApp> {
   readonly #platform: Platform<P>;
   readonly #store: ControllerStateStore;
   readonly #onChange: () => void;
-  #settings: ControllerState = { scale: {}, restarts: {} };
   readonly #queue = pLimit(1);
-  #desired: P | undefined;
-  #active: P | undefined;
-  /** The instances that were last observed. A service without a running one needs no canary. */
-  instances: Release['instances'] = [];
+  #overrides: Overrides = { scale: {}, restarts: {} };
+  #state: ReleaseState<P> = {};
+  #latest: P | undefined;
 
   constructor(platform: Platform<P>, store: ControllerStateStore, onChange: () => void) {
     this.#platform = platform;
@@ -44,15 +39,17 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   /** Undefined until a file has been loaded. */
-  get desired(): MachineDesired<P> | undefined {
-    return this.#desired && this.desiredWith(this.#desired);
+  get desired(): Desired<P> | undefined {
+    return this.#latest && this.desiredWith(this.#latest);
   }
 
-  desiredWith(desired: P): MachineDesired<P> {
-    const [{ scale, canaries, rolloutRequests, replica }, active] = [this.#settings, this.#active];
-    return active === undefined
-      ? { latest: desired, scale }
-      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests, replica }) };
+  desiredWith(latest: P): Desired<P> {
+    const { scale, rolloutRequests } = this.#overrides;
+    return { ...this.#state, latest, scale, rolloutRequests };
+  }
+
+  get loadedAt(): Readonly<Record<string, number>> {
+    return this.#overrides.loadedAt ?? {};
   }
 
   /**
@@ -60,39 +57,51 @@ export class DesiredStore<P extends ResolvedApp> {
    * @throws UserError while there is none
    */
   get app(): App {
-    if (this.#desired === undefined)
+    if (this.#latest === undefined)
       throw new UserError('the application is still starting; try again in a moment');
-    return this.#desired.app;
+    return this.#latest.app;
   }
 
-  /** Loads the stored settings and the active version. */
+  /** Loads the stored state. */
   async open(): Promise<void> {
-    this.#settings = await this.#store.load();
-    const { active, restarts, contract } = this.#settings;
-    if (active === undefined) return;
-    try {
-      this.#active = await this.#platform.prepare(active, restarts, { contract });
-    } catch (error) {
-      // The active version needs something that is gone. If the desired file needs it too, the error is reported for
-      // that file.
-      if (!(error instanceof UserError)) throw error;
-    }
+    const stored = await this.#store.load();
+    const { scale, restarts, rolloutRequests, loadedAt, refusal, code } = stored;
+    const resolve = (role: 'active' | 'accepted'): Promise<P | undefined> =>
+      this.#resolveStored(stored[role], code?.[role]);
+    const active = await resolve('active');
+    const isAccepted =
+      JSON.stringify([stored.active, code?.active]) === JSON.stringify([stored.accepted, code?.accepted]);
+    this.#overrides = { scale, restarts, rolloutRequests, loadedAt, refusal };
+    this.#state = {
+      ...releaseStateOf(stored),
+      active,
+      accepted: isAccepted ? active : await resolve('accepted'),
+    };
   }
 
-  async prepare(app: App): Promise<P> {
-    requireSiteKey(app, this.#settings.replica);
-    return this.#platform.prepare(app, this.#settings.restarts);
+  async prepare(app: App, restarts = this.#overrides.restarts): Promise<P> {
+    requireSiteKey(app, this.#state.replica);
+    return this.#platform.prepare(app, restarts);
   }
 
-  /** @param check throws to refuse the version, in which case nothing changes */
-  async want(app: App, check: (desired: P) => void): Promise<void> {
+  /**
+   * @param check throws to refuse the version, in which case nothing changes
+   * @param hasNewCode replaces every instance as part of this release
+   */
+  async want(app: App, check: (latest: P) => void, hasNewCode = false): Promise<void> {
     await this.#inTurn(async () => {
-      const desired = await this.prepare(app);
-      check(desired);
-      const scale = keptScale(this.#settings, app);
-      if (Object.keys(scale).length !== Object.keys(this.#settings.scale).length)
-        await this.#save({ ...this.#settings, scale });
-      this.#desired = desired;
+      const restarted = hasNewCode ? app.services.map(({ name }) => name) : [];
+      const restarts = withRestart(this.#overrides.restarts, restarted);
+      const latest = await this.prepare(app, restarts);
+      check(latest);
+      const scale = keptScale(this.#state.active?.app, this.#overrides.scale, app);
+      const refused = (await this.#isRefused(latest)) ? this.#state.refused : undefined;
+      const isSame =
+        !hasNewCode &&
+        refused === this.#state.refused &&
+        Object.keys(scale).length === Object.keys(this.#overrides.scale).length;
+      if (isSame) this.#latest = latest;
+      else await this.#save({ ...this.#state, refused }, { scale, restarts }, latest);
     });
   }
 
@@ -100,7 +109,7 @@ export class DesiredStore<P extends ResolvedApp> {
   async scale(counts: Readonly<Record<string, number>>): Promise<void> {
     await this.#inTurn(async () => {
       for (const [service, count] of Object.entries(counts)) requireWithinBounds(this.app, service, count);
-      await this.#save({ ...this.#settings, scale: { ...this.#settings.scale, ...counts } });
+      await this.#save(this.#state, { scale: { ...this.#overrides.scale, ...counts } });
     });
   }
 
@@ -108,99 +117,132 @@ export class DesiredStore<P extends ResolvedApp> {
   async restart(service: string, isRelease = false): Promise<void> {
     await this.#inTurn(async () => {
       const { name } = requireService(this.app, service);
-      const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
-      const desired = await this.#platform.prepare(this.app, restarts);
-      const active = await this.#prepareActiveAgain(restarts);
-      const canaries = active && this.canariesWith(active, (before) => isRelease && before.name === name);
-      await this.#save({ ...this.#settings, restarts, ...canaries });
-      [this.#active, this.#desired] = [active, desired];
+      const restarts = withRestart(this.#overrides.restarts, [name]);
+      const latest = await this.prepare(this.app, restarts);
+      const { active, refused } = this.#state;
+      // While migrations hold the desired version back, only the active one can be restarted.
+      const isHeld = refused === undefined && active?.migrationSet !== latest.migrationSet;
+      const state =
+        isRelease && !isHeld ? { ...this.#state, refused: undefined } : await this.#resolvedAgain([name]);
+      await this.#save(state, { restarts }, latest);
     });
   }
 
-  /** Prepares the desired and the active version again. If that throws, both stay as they were. */
+  /** Resolves every version again. If that throws, all stay as they were. */
   async renew(): Promise<void> {
     await this.#inTurn(async () => {
-      const active = await this.#prepareActiveAgain(this.#settings.restarts);
-      const desired = this.#desired && (await this.prepare(this.#desired.app));
-      [this.#active, this.#desired] = [active, desired];
+      const state = await this.#resolvedAgain([]);
+      [this.#latest, this.#state] = [this.#latest && (await this.prepare(this.#latest.app)), state];
     });
   }
 
-  /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
-  async admit(desired: P, replica?: ReplicaSiteRole): Promise<void> {
+  /** Takes a step of the release. If the state has changed since it was planned, the next reconciliation plans again. */
+  async advance(step: ReleaseStep, planned: Desired<P>, { instances, now }: Observation): Promise<void> {
     await this.#inTurn(async () => {
-      if (this.#desired !== desired) return;
-      const { contract: _, replica: __, ...settings } = this.#settings;
-      await this.#save({
-        ...settings,
-        active: desired.app,
-        ...defined({ contract: desired.contract }),
-        ...(replica === undefined ? this.canariesWith(desired) : { replica, canaries: {} }),
-      });
-      this.#active = desired;
+      const before = releaseStateOf(this.#state);
+      const isStale = Object.entries(before).some(([key, value]) => Reflect.get(planned, key) !== value);
+      if (isStale || planned.latest !== this.#latest) return;
+      const state = nextState(before, step, { latest: planned.latest, instances, now, token: randomUUID });
+      await this.#save(state, { loadedAt: loadedAfter(this.loadedAt, before, state, now) });
     });
   }
 
-  async setRole(replica: ReplicaSiteRole | undefined): Promise<void> {
-    await this.#inTurn(() => this.#save({ ...this.#settings, replica }));
-  }
-
-  /** Returns the canaries that activating `next` would leave. By default, only a change of the file begins one. */
-  canariesWith(next: P, isNewVersion?: Release['isNewVersion']): Pick<ControllerState, 'canaries'> {
-    const [stable, before] = [this.#active, this.#settings.canaries];
-    const isChanged = (old: Service, service: Service): boolean =>
-      stable?.contract !== next.contract || JSON.stringify(old) !== JSON.stringify(service);
-    const release = { stable, next, instances: this.instances, now: Date.now(), token: randomUUID };
-    const after = Object.entries(
-      canariesAfter(before ?? {}, { ...release, isNewVersion: isNewVersion ?? isChanged }),
-    ).map(
-      ([name, canary]) =>
-        [
-          name,
-          { ...defined({ stable: stable?.app.services.find((one) => one.name === name) }), ...canary },
-        ] as const,
-    );
-    return before === undefined && after.length === 0 ? {} : { canaries: Object.fromEntries(after) };
-  }
-
-  /** @param planned the canaries that the change was planned from. If a release has replaced them, nothing changes. */
-  async updateCanaries(planned: Canaries | undefined, canaries: Canaries): Promise<void> {
-    await this.#inTurn(async () => {
-      if (this.#settings.canaries === planned) await this.#save({ ...this.#settings, canaries });
-    });
-  }
-
-  async steerRollouts(requests: RolloutRequests): Promise<void> {
+  async steerRollouts(requests: NonNullable<Overrides['rolloutRequests']>): Promise<void> {
     await this.#inTurn(() =>
-      this.#save({ ...this.#settings, rolloutRequests: { ...this.#settings.rolloutRequests, ...requests } }),
+      this.#save(this.#state, { rolloutRequests: { ...this.#overrides.rolloutRequests, ...requests } }),
     );
   }
 
-  /** Returns `active` with the version of a service that its canary is compared with. */
-  async withOldVersion(active: P, name: string, revision: string): Promise<P> {
-    const { stable } = active.canaries?.[name] ?? {};
-    const services = active.app.services.map((service) =>
-      service.name === name ? (stable ?? service) : service,
+  /** A version that was rolled back is tried again once its file, its values or its code have changed. */
+  async #isRefused(latest: P): Promise<boolean> {
+    const { refusal } = this.#overrides;
+    if (refusal?.version !== versionId(latest)) return false;
+    const { app } = latest;
+    const changed = app.services.map((service) =>
+      this.#platform.changedCode({ service, apps: [app], since: refusal.at }),
     );
-    const state = { contract: active.contract, prepared: active };
-    const old = await this.#platform.prepare({ ...active.app, services }, this.#settings.restarts, state);
-    return { ...old, templates: { ...old.templates, [name]: revision } };
+    return (await Promise.all(changed)).every((file) => file === undefined);
   }
 
-  async #prepareActiveAgain(restarts: ControllerState['restarts']): Promise<P | undefined> {
-    const prepared = this.#active;
-    return (
-      prepared && this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared })
-    );
+  async #resolveStored(
+    app: App | undefined,
+    code: Pick<ResolvedApp, 'contract' | 'restarts'> = {},
+  ): Promise<P | undefined> {
+    try {
+      return app && (await this.#platform.prepare(app, code.restarts ?? {}, { contract: code.contract }));
+    } catch (error) {
+      // It needs something that is gone. If the desired file needs that too, the error is reported for that file.
+      if (error instanceof UserError) return undefined;
+      throw error;
+    }
   }
 
-  async #save(settings: ControllerState): Promise<void> {
-    await this.#store.save(settings);
-    this.#settings = settings;
+  async #resolvedAgain(restarted: readonly string[]): Promise<ReleaseState<P>> {
+    const again = async (prepared: P | undefined): Promise<P | undefined> =>
+      prepared &&
+      this.#platform.prepare(prepared.app, withRestart(prepared.restarts ?? {}, restarted), {
+        contract: prepared.contract,
+        prepared,
+      });
+    const state = this.#state;
+    const active = await again(state.active);
+    return {
+      ...state,
+      active,
+      accepted: state.accepted === state.active ? active : await again(state.accepted),
+    };
+  }
+
+  async #save(state: ReleaseState<P>, changes: Partial<Overrides>, latest = this.#latest): Promise<void> {
+    const { active, accepted, refused } = state;
+    const at = this.#overrides.refusal?.at ?? Date.now();
+    const refusal =
+      refused === undefined || latest === undefined ? undefined : { version: versionId(latest), at };
+    const overrides = { ...this.#overrides, ...changes, refusal };
+    const code = { active: codeOf(active), accepted: codeOf(accepted) };
+    await this.#store.save({ ...state, ...overrides, active: active?.app, accepted: accepted?.app, code });
+    [this.#state, this.#overrides, this.#latest] = [state, overrides, latest];
   }
 
   async #inTurn(work: () => Promise<void>): Promise<void> {
     await this.#queue(work);
     this.#onChange();
   }
+}
+
+function versionId({ app, templates, migrationSet }: ResolvedApp): string {
+  return shortDigest(JSON.stringify([app, templates, migrationSet]));
+}
+
+function codeOf(version: ResolvedApp | undefined): Pick<ResolvedApp, 'contract' | 'restarts'> {
+  return {
+    ...(version?.contract !== undefined && { contract: version.contract }),
+    restarts: version?.restarts ?? {},
+  };
+}
+
+function withRestart(restarts: Restarts, services: readonly string[]): Restarts {
+  const counts = new Map(Object.entries(restarts));
+  return { ...restarts, ...Object.fromEntries(services.map((name) => [name, (counts.get(name) ?? 0) + 1])) };
+}
+
+/** A revision's time is that of its acceptance, so that what its instances write as they start does not count as new code. */
+function loadedAfter(
+  loadedAt: Readonly<Record<string, number>>,
+  before: ReleaseState<ResolvedApp>,
+  after: ReleaseState<ResolvedApp>,
+  now: number,
+): Record<string, number> {
+  const revisions = (version: ResolvedApp | undefined): string[] => Object.values(version?.templates ?? {});
+  const isAdmitted = after.active !== before.active && after.active !== before.accepted;
+  const loaded = [
+    ...(isAdmitted ? revisions(after.active).filter((one) => loadedAt[one] === undefined) : []),
+    ...revisions(after.accepted).filter((one) => !revisions(before.accepted).includes(one)),
+  ];
+  return Object.fromEntries(
+    [...revisions(after.active), ...revisions(after.accepted)].map((one) => [
+      one,
+      loaded.includes(one) ? now : (loadedAt[one] ?? 0),
+    ]),
+  );
 }

@@ -17,12 +17,12 @@ const settings = { restarts: {}, scale: { pages: 3, shop: 4 } };
 
 test("a manual instance count holds until the file changes that service's scale", () => {
   const active = app(5);
-  assert.deepEqual(keptScale({ ...settings, active }, app(5)), { pages: 3, shop: 4 });
-  assert.deepEqual(keptScale({ ...settings, active }, app(6)), {});
-  assert.deepEqual(keptScale({ ...settings, active }, app(5, ['pages'])), { pages: 3 });
+  assert.deepEqual(keptScale(active, settings.scale, app(5)), { pages: 3, shop: 4 });
+  assert.deepEqual(keptScale(active, settings.scale, app(6)), {});
+  assert.deepEqual(keptScale(active, settings.scale, app(5, ['pages'])), { pages: 3 });
 });
 
 test("a manual count outside the file's bounds is dropped", () => {
   const active = app(3);
-  assert.deepEqual(keptScale({ ...settings, active }, app(3)), { pages: 3 });
+  assert.deepEqual(keptScale(active, settings.scale, app(3)), { pages: 3 });
 });

@@ -4,7 +4,11 @@ import type { ControllerState } from '../../platform/platform.ts';
 /**
  * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.
  */
-export function keptScale({ active, scale }: ControllerState, app: App): ControllerState['scale'] {
+export function keptScale(
+  active: App | undefined,
+  scale: ControllerState['scale'],
+  app: App,
+): ControllerState['scale'] {
   const before = new Map(active?.services.map(({ name, instances }) => [name, instances]));
   const after = new Map(app.services.map(({ name, instances }) => [name, instances]));
   const kept = Object.entries(scale).filter(([name, count]) => {

@@ -13,7 +13,7 @@ export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   const { latest, active = latest } = input.desired;
   const { steps, waiting } = planObjects('routes', input);
   const stateful = active.app.services.filter(
-    (service) => service.stateful !== undefined && active.replica === undefined,
+    (service) => service.stateful !== undefined && active.serving?.idle === undefined,
   );
   const owners = stateful.flatMap((service) => ownersOf(service, input));
   const { state, problem, lacks = [] } = input.observed.router;

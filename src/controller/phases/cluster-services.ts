@@ -20,7 +20,7 @@ import { recreateHint } from './recreate-hint.ts';
 export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
   const { latest, active = latest } = input.desired;
   if (input.desired.active === undefined && latest.startsAfterMigrations) return { steps: [], waiting: [] };
-  if (active.replica !== undefined) return planObjects('services', input, () => lacksSecrets(input));
+  if (active.serving?.idle !== undefined) return planObjects('services', input, () => lacksSecrets(input));
   const ranks = active.app.services.flatMap((service) => rankInstances(service, input));
   const toBeRanked = new Set(ranks.flatMap((step) => ('service' in step ? [step.service] : [])));
   const held = new Set(

@@ -2,6 +2,7 @@ import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsRole } from '../site-role.ts';
+import { servingOf } from '../../release/serving.ts';
 
 /**
  * The ledger phase on a machine runs the ledger, which creates its own tables after the migrations. It stops a ledger
@@ -10,7 +11,7 @@ import { awaitsRole } from '../site-role.ts';
 export function planLedger({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> {
   const { ledger } = observed;
   if (desired.active === undefined) return { steps: [], waiting: [] };
-  if (desired.active.app.ledger === undefined || desired.replica !== undefined)
+  if (desired.active.app.ledger === undefined || servingOf(desired).idle !== undefined)
     return { steps: ledger === undefined ? [] : [{ kind: 'stop-ledger' }], waiting: [] };
   return observed.database.state === 'ready' && !awaitsRole({ desired, observed })
     ? keepRunning(ledger)

@@ -1,11 +1,12 @@
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import type { ComparisonStatus } from '../../database/verify/comparison-status.ts';
 import type { InstanceState } from '../../platform/observation.ts';
-import type { AdmitStep, SharedStep } from '../../platform/step.ts';
+import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
-import { awaitsPromotion } from './canaries.ts';
+import { awaitsPromotion } from '../canary/phase.ts';
 import { planSiteRole } from '../site-role.ts';
+import type { AdmitStep } from '../../release/state.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
@@ -15,8 +16,10 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
   const { desired, observed } = input;
   const ofSite = planSiteRole(input);
   if (ofSite !== undefined) return ofSite;
-  if (desired.refused !== undefined) return { steps: [], waiting: [] };
   const set = desired.latest.migrationSet;
+  // A new controller learns only from a run that the refused version's migrations are applied.
+  const isUnknown = set !== undefined && observed.migrations.state === 'unknown';
+  if (desired.refused !== undefined && !isUnknown) return { steps: [], waiting: [] };
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;

@@ -13,9 +13,15 @@ import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
 import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
 import { WARM, warmingMembers } from '../../routing/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
-import { canaryOf, versionOf, type Canary } from '../../scaling/canary/canary.ts';
-import { mayOwnSlots, slotSplit } from '../../platform/canary-routing.ts';
 import { splitTable, type SlotSplit } from '../../routing/version-slots.ts';
+import {
+  mayOwnSlots,
+  servingOf,
+  sideBySide,
+  sideOf,
+  slotSplit,
+  type SideBySide,
+} from '../../release/serving.ts';
 
 /** Publishes a table when the instances have changed, or when the router has another epoch than the stored table. */
 export function planOwners(
@@ -26,13 +32,13 @@ export function planOwners(
   const table = input.tables[service.name];
   const backend = input.observed.router.backends[service.name] ?? { servers: [] };
   const owners = new Set(table?.owners);
-  const canary = canaryOf(input.desired.canaries, service.name);
+  const both = sideBySide(servingOf(input.desired), service.name);
   const candidates = withUsers(
-    canary,
+    both,
     instances.filter((i) => isMember(i, backend, owners)),
   );
   const members = membersOf(service, candidates, { table, now: input.observed.now });
-  const planned = plannedTable(table, service, members, slotSplit(canary, candidates));
+  const planned = plannedTable(table, service, members, slotSplit(both, candidates));
   if (planned === undefined) return [];
   // The router is ahead when the stored tables were lost. A new table must not reuse an epoch that the router has seen.
   const active = backend.epoch ?? 0;
@@ -44,13 +50,13 @@ export function planOwners(
 
 /** Returns the instances of the versions that are to have users. The old version stands in for a missing new one. */
 function withUsers(
-  canary: Canary | undefined,
+  both: SideBySide | undefined,
   instances: readonly InstanceObservation[],
 ): InstanceObservation[] {
-  const chosen = instances.filter((i) => mayOwnSlots(canary, i));
-  return chosen.length > 0 || canary === undefined
+  const chosen = instances.filter((i) => mayOwnSlots(both, i));
+  return chosen.length > 0 || both === undefined
     ? chosen
-    : instances.filter((i) => versionOf(canary, i) === 'stable');
+    : instances.filter((i) => sideOf(both, i) === 'old');
 }
 
 /** Returns the instances with their current warm-up weights. */

@@ -1,37 +1,71 @@
 /**
- * The release phase, on a cluster only. Once everything is ready, the active version is accepted as the last known good
- * one. If an instance does not become ready in time, or a canary is aborted, the last known good version is activated
- * again.
+ * The release phase ends the trial of the active version. Once every service that it changes is ready, it is accepted as the last
+ * known good one. If one of them does not become ready, or is worse than its old version, the whole release is rolled back.
  */
-import type { ReleaseStep } from '../../platform/step.ts';
+import type { Service } from '../../app/model.ts';
+import { keepsOld, servingOf } from '../../release/serving.ts';
+import { sourceOf, type ReleaseStep } from '../../release/state.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
-import { keepsOldVersion } from '../../scaling/canary/canary.ts';
+import { progressOf } from '../progress.ts';
 
-export function planRelease({ desired, observed }: PhaseInput): PhasePlan<ReleaseStep> {
-  const { active, accepted } = desired;
-  if (active === undefined || !isOnTrial(desired)) return { steps: [], waiting: [] };
-  const rollouts = active.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
-  const stuck = rollouts.filter(({ state, name }) => state === 'stuck' && isUpToDate(name, observed));
-  const canaries = Object.entries(desired.canaries ?? {}).filter(([, canary]) => keepsOldVersion(canary));
-  const reasons = [
-    ...stuck.map(({ name, problem }) => `${name}: ${problem ?? 'it did not become ready in time'}`),
-    ...canaries.flatMap(([name, { phase, reason }]) => (phase === 'aborted' ? `${name}: ${reason}` : [])),
-  ];
-  if (reasons.length > 0 && accepted !== undefined)
-    return { steps: [{ kind: 'roll-back', reason: reasons.join('; ') }], waiting: [] };
-  const isComplete = rollouts.every(({ state, name }) => state === 'complete' && isUpToDate(name, observed));
-  return isComplete && canaries.length === 0 && observed.router.state === 'ready'
-    ? { steps: [{ kind: 'accept' }], waiting: [] }
-    : { steps: [], waiting: [] };
+export function planRelease(input: PhaseInput): PhasePlan<ReleaseStep> {
+  const step = isOnTrial(input) ? outcomeOf(input) : undefined;
+  return { steps: step === undefined ? [] : [step], waiting: [] };
 }
 
-/** A replica site runs no pods, so it proves nothing about a version. */
-function isOnTrial({ active, accepted, refused, replica }: PhaseInput['desired']): boolean {
-  return refused === undefined && replica === undefined && active !== accepted;
+/** A version that does not run proves nothing. */
+function isOnTrial({ desired }: PhaseInput): boolean {
+  const { active, accepted, refused } = desired;
+  return active !== undefined && active !== accepted && refused === undefined && !servingOf(desired).idle;
+}
+
+function outcomeOf(input: PhaseInput): ReleaseStep | undefined {
+  const serving = servingOf(input.desired);
+  const changed = changedServices(input).map((service) => ({
+    name: service.name,
+    ...(isUpToDate(service.name, input)
+      ? progressOf(service, input)
+      : { state: 'changing', problem: undefined }),
+  }));
+  const stuck = changed.filter(({ state }) => state === 'stuck');
+  const reasons = [
+    ...stuck.map(({ name, problem }) => `${name}: ${problem ?? 'it did not become ready in time'}`),
+    ...serving.services.flatMap(({ service, failure }) =>
+      failure === undefined ? [] : `${service}: ${failure}`,
+    ),
+  ];
+  if (reasons.length > 0 && canGoBack(input))
+    return { kind: 'roll-back', reason: reasons.join('; '), stuck: stuck.map(({ name }) => name) };
+  const isComplete = changed.every(({ state }) => state === 'complete') && !keepsOld(serving);
+  return isComplete && input.observed.router.state === 'ready' ? { kind: 'accept' } : undefined;
+}
+
+/** A service that the release leaves alone neither holds it up nor rolls it back. */
+function changedServices({ desired: { active, accepted } }: PhaseInput): Service[] {
+  return (active?.app.services ?? []).filter((service) => {
+    const before = accepted?.app.services.find(({ name }) => name === service.name);
+    return (
+      before === undefined ||
+      sourceOf(before, accepted) !== sourceOf(service, active) ||
+      accepted?.templates[service.name] !== active?.templates[service.name]
+    );
+  });
+}
+
+/** If nothing is left of the last known good version, neither its instances nor its code, the new one keeps trying. */
+function canGoBack({ desired: { accepted }, observed }: PhaseInput): boolean {
+  return (accepted?.app.services ?? []).some(
+    ({ name }) =>
+      observed.lacksCode?.accepted[name] === undefined ||
+      observed.instances.some(
+        ({ service, state, template }) =>
+          service === name && state === 'ready' && template === accepted?.templates[name],
+      ),
+  );
 }
 
 /** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */
-function isUpToDate(service: string, { objects = [] }: PhaseInput['observed']): boolean {
+function isUpToDate(service: string, { observed: { objects = [] } }: PhaseInput): boolean {
   // An orphan is deleted only after the release is accepted.
   return objects.every(
     ({ part, state }) => part !== service || state === 'as-wanted' || state === 'orphaned',

@@ -11,11 +11,11 @@ import { hasSameAddress, planServers, type DesiredBackendServer } from '../../ro
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
-import { asRouted } from '../../platform/canary-routing.ts';
+import { servingOf, withServing } from '../../release/serving.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
-  if (input.desired.replica !== undefined) return routes;
+  if (servingOf(input.desired).idle !== undefined) return routes;
   const services = input.desired.active?.app.services ?? [];
   const usesHandoff = services.filter(({ stateful }) => stateful?.handoff === true);
   const sessions = usesHandoff.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
@@ -25,7 +25,7 @@ export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
 
 function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
   const { desired, observed } = input;
-  const structure = desired.active && asRouted(desired.active, desired).structure;
+  const structure = desired.active && withServing(desired.active, servingOf(desired)).structure;
   const wait = (reason: string): Waiting => ({ part: 'router', reason });
   if (structure === undefined) return { steps: [], waiting: [wait('waits for the services')] };
   const { state, problem } = observed.router;

@@ -10,15 +10,15 @@ import {
   planRollout,
   type InstanceStep,
   type DesiredRollout,
-  type Traffic,
 } from '../../scaling/rollout.ts';
-import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
-import { canaryOf, keepsOldVersion, type Canary } from '../../scaling/canary/canary.ts';
-import { planSideBySide } from '../../scaling/canary/side-by-side.ts';
 import { awaitsRole } from '../site-role.ts';
+import { awaitsVerdict, servingOf, sideBySide } from '../../release/serving.ts';
+import { fromLastGood, planSideBySide } from '../../release/side-by-side.ts';
+import { countOf } from '../progress.ts';
+import { traffic } from './traffic.ts';
 
 /**
  * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
@@ -29,13 +29,13 @@ export function planServices(input: PhaseInput): PhasePlan<ProcessStep> {
   const { active } = desired;
   if (active === undefined)
     return { steps: [], waiting: [{ part: 'services', reason: 'wait for the migrations' }] };
-  // Sessions do not move between sites, so a replica's instances stop without draining.
-  const services = desired.replica === undefined ? active.app.services : [];
-  const reason =
-    desired.replica === undefined ? 'the file no longer names its service' : 'this is a replica site';
+  // An idle application's sessions have nowhere to go, so its instances stop without draining.
+  const { idle } = servingOf(desired);
+  const services = idle === undefined ? active.app.services : [];
+  const reason = idle?.reason ?? 'the file no longer names its service';
   const plans = services.map((service) => planService(service, input));
   const proxy = planServiceProxy(observed);
-  const known = new Set(services.map((service) => service.name));
+  const known = new Set([...services, ...(idle ? [] : keptForRollback(input))].map(({ name }) => name));
   const orphans = observed.instances.filter((instance) => !known.has(instance.service));
   return {
     steps: [
@@ -54,6 +54,13 @@ export function planServices(input: PhaseInput): PhasePlan<ProcessStep> {
   };
 }
 
+/** A removed service stays until the release is accepted, unless its successor may need its volumes. */
+function keptForRollback({ desired: { active, accepted } }: PhaseInput): readonly Service[] {
+  return active === accepted
+    ? []
+    : (accepted?.app.services.filter(({ volumes }) => volumes === undefined) ?? []);
+}
+
 function planServiceProxy({ serviceProxy }: PhaseInput['observed']): PhasePlan<ProcessStep> {
   if (serviceProxy === undefined || serviceProxy.state === 'ready') return { steps: [], waiting: [] };
   const waiting = [{ part: 'service-proxy', reason: serviceProxy.problem ?? 'being updated' }];
@@ -64,49 +71,98 @@ function replacementOf(service: Service): DesiredRollout['replacement'] {
   return hasOwnVolumes(service) ? 'in-place' : service.strategy;
 }
 
-function countOf(service: Service, { desired, observed }: PhaseInput): number {
-  return observed.stopped?.includes(service.name) === true ? 0 : instanceCount(service, desired.scale);
-}
-
-function holdingCanary({ name }: Service, { desired }: PhaseInput): Canary | undefined {
-  const canary = canaryOf(desired.canaries, name);
-  return canary !== undefined && keepsOldVersion(canary) ? canary : undefined;
-}
-
 function planService(service: Service, input: PhaseInput): PhasePlan<InstanceStep> {
+  const { active, accepted } = input.desired;
+  const { name } = service;
+  const [revision = '', last] = [active?.templates[name], accepted?.templates[name]];
+  if (!isReplacedLast(service, input)) return planRevision(service, 'active', revision, input);
+  const { steps = [], waiting = [] } =
+    last === undefined ? {} : planRevision(service, 'accepted', last, input);
+  return {
+    steps: fromLastGood(last ?? '', steps),
+    waiting: [...(revision === last ? [] : [{ part: name, reason: AWAITS_VERDICT }]), ...waiting],
+  };
+}
+
+/** A worker cannot be tried on some users, and its old code may be gone afterwards. So it waits, unless a service needs it. */
+function isReplacedLast({ name, isWorker }: Service, { desired }: PhaseInput): boolean {
+  const isNeeded = desired.active?.app.services.some(({ dependsOn }) => dependsOn?.includes(name)) === true;
+  return isWorker === true && !isNeeded && awaitsVerdict(servingOf(desired));
+}
+
+function planRevision(
+  service: Service,
+  version: 'active' | 'accepted',
+  template: string,
+  input: PhaseInput,
+): PhasePlan<InstanceStep> {
   const { desired, observed } = input;
-  const table = input.tables[service.name];
+  const { name } = service;
   const own = observed.instances
-    .filter((instance) => instance.service === service.name)
-    .map((instance) => (isGivenUp(instance, table) ? { ...instance, hung: true } : instance));
-  const count = countOf(service, input);
-  const lacking = lackingPart(service, input);
-  const rollout: DesiredRollout = {
+    .filter((instance) => instance.service === name)
+    .map((instance) => (isGivenUp(instance, input.tables[name]) ? { ...instance, hung: true } : instance));
+  const lacking = lackingPart(service, input) ?? lackingCode(name, version, input);
+  const rollout = { ...rolloutOf(service, input), template, isHeld: lacking !== undefined };
+  const due = dueSteps(service, rollout, own, input);
+  const hold = lacking !== undefined || isTableFirst(service, own, input);
+  const steps = due.filter(
+    (step) => step.kind !== 'start-instance' || !(hold || startsLostCode(step, input)),
+  );
+  const isHeld = steps.length < due.length || own.some((one) => one.template !== template);
+  return {
+    steps,
+    waiting: [
+      ...(lacking !== undefined && isHeld ? [{ part: name, reason: `waits for ${lacking}` }] : []),
+      ...waitingFor(rollout, own, sideBySide(servingOf(desired), name)?.keepsOld === true),
+      ...recreateHint(service, own),
+    ],
+  };
+}
+
+function rolloutOf(service: Service, input: PhaseInput): Omit<DesiredRollout, 'template'> {
+  return {
     ...defined({ replacement: replacementOf(service) }),
-    isHeld: lacking !== undefined,
     service: service.name,
-    count,
-    template: desired.active?.templates[service.name] ?? '',
-    startsAtOnce: startsAtOnce(observed),
+    count: countOf(service, input),
+    startsAtOnce: startsAtOnce(input.observed),
     startWithin: service.health.start,
     leaveWithin: service.stateful?.drain ?? service.stop,
     stopWithin: stopWithin(service),
   };
-  const canary = holdingCanary(service, input);
-  const due = planSideBySide(canary, rollout, own, (goal, instances) =>
-    planRollout(goal, instances, (id) => traffic(id, service, input), observed.now),
+}
+
+const AWAITS_VERDICT = 'waits until the new version has all users';
+
+function dueSteps(
+  service: Service,
+  rollout: DesiredRollout,
+  own: readonly InstanceObservation[],
+  input: PhaseInput,
+): InstanceStep[] {
+  const both = sideBySide(servingOf(input.desired), service.name);
+  const plan: Parameters<typeof planSideBySide>[3] = (goal, instances) =>
+    planRollout(goal, instances, (id) => traffic(id, service, input), input.observed.now);
+  return both?.keepsOld === true ? planSideBySide(both, rollout, own, plan) : plan(rollout, own);
+}
+
+/** The folder may have the code of a version whose migrations have not run, or that was rolled back. */
+function lackingCode(
+  name: string,
+  version: 'active' | 'accepted',
+  { observed }: PhaseInput,
+): string | undefined {
+  const reason = observed.lacksCode?.[version][name];
+  return (
+    reason &&
+    `a release to succeed before it starts instances, because ${reason}. Fix the code or restore the previous one, then: holdfast up --detach --restart`
   );
-  const hold = lacking !== undefined || isTableFirst(service, own, input);
-  const steps = hold ? due.filter((step) => step.kind !== 'start-instance') : due;
-  const held: Waiting[] =
-    lacking !== undefined &&
-    (steps.length < due.length || own.some(({ template }) => template !== rollout.template))
-      ? [{ part: service.name, reason: `waits for ${lacking}` }]
-      : [];
-  return {
-    steps,
-    waiting: [...held, ...waitingFor(rollout, own, canary), ...recreateHint(service, own)],
-  };
+}
+
+function startsLostCode(
+  { service, revision }: { service: string; revision?: string },
+  input: PhaseInput,
+): boolean {
+  return revision !== undefined && lackingCode(service, 'accepted', input) !== undefined;
 }
 
 /** An instance with handoff knows its grace period after SIGTERM and may use all of it, so it gets a margin. */
@@ -176,9 +232,9 @@ function isTableFirst(
 function waitingFor(
   { service, count, template }: DesiredRollout,
   own: readonly InstanceObservation[],
-  canary: Canary | undefined,
+  hasTwoVersions: boolean,
 ): Waiting[] {
-  if (canary !== undefined)
+  if (hasTwoVersions)
     return own.filter((i) => i.state !== 'ready').map((i) => ({ part: i.id, reason: describeInstance(i) }));
   const settled = own.filter((i) => i.state === 'ready' && i.template === template).length;
   const others = own.filter((i) => i.state !== 'ready' || i.template !== template);
@@ -217,37 +273,3 @@ function endOrphan(instance: InstanceObservation, reason: string, { observed }: 
 
 /** The grace period of a service that the file no longer has, and whose `stop` is therefore unknown, in ms. */
 const ORPHAN_STOP_WITHIN = 10_000;
-
-/** Returns how many users an instance still has. Without a router there are no requests, but there may be sessions. */
-function traffic(id: string, service: Service, input: PhaseInput): Traffic {
-  // TCP connections may last forever, so the instance closes them itself when it is stopped.
-  if (service.isTcp) return { drained: input.observed.serviceProxy?.state !== 'outdated', users: 0 };
-  const owns = service.stateful?.handoff === true && input.tables[service.name]?.owners.includes(id);
-  // While it is an owner, some of its sessions are not yet on enough other instances.
-  return owns === true
-    ? { drained: false, users: sessionsOf(id, input.observed) }
-    : routedTraffic(id, service, input);
-}
-
-function routedTraffic(id: string, service: Service, { observed, tables }: PhaseInput): Traffic {
-  const backend = observed.router.backends[service.name];
-  const server = backend?.servers.find((s) => s.name === id);
-  // A router that is running but not responding may still send users there.
-  if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
-  if (service.stateful === undefined)
-    return { drained: server.draining && server.requests === 0, users: server.requests };
-  const users = Math.max(server.pins ?? 0, server.requests);
-  const counted = server.pins !== undefined;
-  return { drained: counted && users === 0 && isClosed(id, backend?.epoch, tables[service.name]), users };
-}
-
-function sessionsOf(id: string, { instances }: PhaseInput['observed']): number {
-  return instances.find((instance) => instance.id === id)?.session?.answer?.sessions ?? 0;
-}
-
-/**
- * Whether no new user can arrive: the router uses the current owner table, and that table does not name the instance.
- */
-function isClosed(id: string, epoch: number | undefined, table: OwnerTable | undefined): boolean {
-  return table !== undefined && table.epoch === epoch && !table.owners.includes(id);
-}

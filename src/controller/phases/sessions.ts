@@ -14,9 +14,8 @@ import type { Participant, HandoffState } from '../../routing/handoff/handoff-st
 import { BATCH_LIMITS, type BatchLimits } from '../../routing/handoff/batch-size.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
-import { canaryOf, type Canary } from '../../scaling/canary/canary.ts';
-import { mayOwnSlots, slotSplit } from '../../platform/canary-routing.ts';
 import type { SlotSplit } from '../../routing/version-slots.ts';
+import { mayOwnSlots, servingOf, sideBySide, slotSplit, type SideBySide } from '../../release/serving.ts';
 
 export interface HandoffPace {
   readonly stepSizes: BatchLimits;
@@ -119,12 +118,12 @@ interface ServiceView {
   readonly activity: HandoffActivity;
   /** A table is being distributed right now. */
   readonly isTelling: boolean;
-  readonly canary: Canary | undefined;
+  readonly both: SideBySide | undefined;
   readonly split: SlotSplit | undefined;
 }
 
 function viewOf({ name }: Service, { desired, observed, tables }: PhaseInput): ServiceView {
-  const canary = canaryOf(desired.canaries, name);
+  const both = sideBySide(servingOf(desired), name);
   const instances = observed.instances.filter((instance) => instance.service === name);
   const stored = tables[name];
   const backend = observed.router.backends[name];
@@ -133,8 +132,8 @@ function viewOf({ name }: Service, { desired, observed, tables }: PhaseInput): S
     stored,
     active: isReplicated(stored) ? stored : undefined,
     instances,
-    canary,
-    split: slotSplit(canary, instances),
+    both,
+    split: slotSplit(both, instances),
     routed: new Set(backend?.servers.map((server) => server.name)),
     backendEpoch: backend?.epoch,
     activity,
@@ -171,7 +170,7 @@ function participantsOf(view: ServiceView): Map<string, Participant> {
   const found = view.instances
     .flatMap((instance) => participant(instance, view) ?? [])
     .map((one): Participant =>
-      view.split?.canaryIds.includes(one.member.id) === true ? { ...one, isCanary: true } : one,
+      view.split?.newIds.includes(one.member.id) === true ? { ...one, isCanary: true } : one,
     );
   const missing = (view.activity.missing ?? []).map(silentMember);
   return new Map([...missing, ...found].map((participant) => [participant.member.incarnation, participant]));
@@ -213,7 +212,7 @@ function memberOf(
 function newState(instance: InstanceObservation, view: ServiceView): 'member' | undefined {
   const { active, routed } = view;
   const knowsTable = active === undefined || (instance.session?.answer?.epoch ?? 0) > 0;
-  return isThere(instance) && mayOwnSlots(view.canary, instance) && routed.has(instance.id) && knowsTable
+  return isThere(instance) && mayOwnSlots(view.both, instance) && routed.has(instance.id) && knowsTable
     ? 'member'
     : undefined;
 }
@@ -222,7 +221,7 @@ function isThere(instance: InstanceObservation): boolean {
   return instance.state === 'ready' && instance.session?.isSilent === false && !isDrainingInstance(instance);
 }
 
-function namedState(instance: InstanceObservation, { canary }: ServiceView): Participant['state'] {
+function namedState(instance: InstanceObservation, { both }: ServiceView): Participant['state'] {
   if (instance.session?.isSilent === true) return 'silent';
-  return isDrainingInstance(instance) || !mayOwnSlots(canary, instance) ? 'leaving' : 'member';
+  return isDrainingInstance(instance) || !mayOwnSlots(both, instance) ? 'leaving' : 'member';
 }

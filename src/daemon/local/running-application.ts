@@ -11,7 +11,7 @@ import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import { sleep, untilTick } from '../../base/sleep.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
 import { lockMachine, type LockedMachine } from '../../client/machine/locked-machine.ts';
-import type { MachineControl } from '../../controller/control.ts';
+import type { ApplyOptions, MachineControl } from '../../controller/control.ts';
 import { requireRunnable } from '../../controller/jobs.ts';
 import { listenForControl } from '../../controller/machine/control-server.ts';
 import { Controller } from '../../controller/machine/controller.ts';
@@ -42,9 +42,13 @@ export interface RunningApplication {
 /**
  * Becomes the controller of an application and starts bringing it up. Returns undefined when it already has a
  * controller.
+ * @param hasNewCode see `ApplyOptions`
  * @throws UserError when the file or the machine does not allow it, before anything has been started
  */
-export async function runApplication(setup: LocalSetup): Promise<RunningApplication | undefined> {
+export async function runApplication(
+  setup: LocalSetup,
+  hasNewCode = false,
+): Promise<RunningApplication | undefined> {
   const { app } = await loadApp(setup.file, setup.folder);
   await refuseOrphans(setup.state);
   const machine = await lockMachine(setup);
@@ -55,7 +59,7 @@ export async function runApplication(setup: LocalSetup): Promise<RunningApplicat
     await controller.store.open();
     // Every `up` retries earlier failures immediately, without their backoff.
     await machine.platform.tryAgain();
-    await controller.want(app);
+    await controller.want(app, { hasNewCode });
     return await start({ controller, machine, setup });
   } catch (error) {
     await machine.release();
@@ -139,13 +143,19 @@ function controlOf(
     await controller.nextRound();
     return controller.status();
   };
-  const wantFile = async (shell?: Readonly<Record<string, string>>): Promise<void> => {
+  const wantFile = async (
+    shell?: Readonly<Record<string, string>>,
+    { hasNewCode = false, retriesMigrations = true }: ApplyOptions = {},
+  ): Promise<void> => {
     const { app } = await loadApp(setup.file, setup.folder);
     await platform.rest.wake();
     await platform.tryAgain();
     if (shell !== undefined) platform.useShell(shell);
     // Any earlier, the former file's command would run while the new file restarts the database.
-    await controller.want(app, () => platform.retryMigrations());
+    await controller.want(app, {
+      hasNewCode,
+      onAccepted: () => void (retriesMigrations && platform.retryMigrations()),
+    });
   };
   return {
     pace: PACE,
@@ -158,7 +168,7 @@ function controlOf(
     restart: (service, isRelease) => statusAfter(controller.store.restart(service, isRelease)),
     steerRollouts: (requests) => statusAfter(controller.store.steerRollouts(requests)),
     migrate: () => statusAfter(wantFile()),
-    apply: (shell) => statusAfter(wantFile(shell)),
+    apply: (shell, options) => statusAfter(wantFile(shell, options)),
     async preview(shell) {
       const { app } = await loadApp(setup.file, setup.folder);
       return platform.tryShell(shell, () => controller.preview(app));
@@ -167,7 +177,7 @@ function controlOf(
     async runJob(name) {
       await controller.nextRound();
       requireRunnable(name, controller.status());
-      const id = await platform.jobs.runNow(name, controller.store.desired?.active);
+      const id = await platform.jobs.runNow(name, controller.jobVersion());
       await controller.nextRound();
       return id;
     },

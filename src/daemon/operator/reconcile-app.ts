@@ -2,7 +2,7 @@
 import { unknownContextFlags, withTargetFlags } from '../../base/advice.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { LogLevel } from '../../base/log.ts';
-import type { CanaryWatch } from '../../controller/canary-watch.ts';
+import type { CanaryWatch } from '../../controller/canary/watch.ts';
 import { conditionsOf } from '../../controller/conditions.ts';
 import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
@@ -28,9 +28,10 @@ import {
 import { reportStatus } from '../../platform/kubernetes/status/report-status.ts';
 import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
 import type { ServiceStatus, Status } from '../../platform/status.ts';
-import { componentOfStep, describeStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
+import { componentOfStep, describeStep, type ClusterStep } from '../../platform/step.ts';
 import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import type { ReleaseStep } from '../../release/state.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;

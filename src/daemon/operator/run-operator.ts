@@ -23,7 +23,7 @@ import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe
 import { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
-import { CanaryWatch } from '../../controller/canary-watch.ts';
+import { CanaryWatch } from '../../controller/canary/watch.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;

@@ -4,7 +4,7 @@
  *
  * Invariant: an instance loses its users exactly when it is given up or its endpoint is dropped. It is given up in
  * three cases:
- * - Its drain time is over, as this router or a peer was told, and the table no longer includes it.
+ * - Its drain time is over, as this router or a peer was told, or its version has failed, and the table no longer includes it.
  * - It is terminating and not ready, and HAProxy's checks find it down.
  * - It has disappeared, is down, and no table includes it.
  */
@@ -69,6 +69,8 @@ export class EndpointTracker {
     this.#record(view, now);
     this.#recordOwners(view);
     this.#applyPeerReleases(released, now);
+    for (const { service, split } of view.structure.backends)
+      for (const name of split?.rejected ?? []) this.release(service, name, now);
     this.#giveUpDead(backends, now);
     this.#freed = this.#freed.filter(({ until }) => until > now);
     return {

@@ -47,9 +47,9 @@ import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
-import { defined } from '../../base/defined.ts';
 import { requireSharedStore, requireSiteKey } from '../replica-site-role.ts';
 import { observeBackup } from './observe/observe-backup.ts';
+import { servingOf, type Serving } from '../../release/serving.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -132,17 +132,19 @@ export class ClusterPlatform {
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
     requireSharing(app, storageIn(this.#input.view, this.#ref()));
-    const { accepted = app, canaries } = this.#input;
+    const { accepted = app } = this.#input;
+    const rendering = this.#renderContext();
+    const { serving } = rendering;
     const context = {
-      ...this.#renderContext(),
+      ...rendering,
       isBeingReleased: accepted !== app,
-      ...(canaries && { canaries, accepted }),
+      ...(serving.services.length > 0 && { accepted }),
     };
-    requireSiteKey(app, context.replica);
+    requireSiteKey(app, serving.idle);
     requireSharedStore(app);
     const prepared = {
       app,
-      ...defined({ canaries, replica: context.replica }),
+      serving,
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
 
@@ -281,15 +283,16 @@ export class ClusterPlatform {
     return observeBackup(active, view, this.#ref(), now())?.site?.role === 'primary';
   }
 
-  #renderContext(): RenderContext {
+  #renderContext(): RenderContext & { serving: Serving } {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
     const replica = this.#startsEarly() ? undefined : replicaIn(memory);
+    const serving = servingOf({ canaries: this.#input.canaries, replica });
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
-      replica !== undefined ||
+      serving.idle !== undefined ||
       stopped.includes(service.name) ||
       (this.#hold === NOT_RESTORED_YET && !isScaledByLoad(service));
     return {
@@ -302,7 +305,7 @@ export class ClusterPlatform {
       restarts,
       random,
       certificate: makeGroupCertificate,
-      replica,
+      serving,
       members: presentMembers(view, { namespace, name: this.#name }),
       isSingleServer: runsSingleServer(view, this.#ref()),
       lease: leaseOf(view, this.#ref()),

@@ -98,7 +98,7 @@ function layersOf(app: App) {
     })),
     routers: new RenderCache((context) => ({
       objects: routerLayer(app, context),
-      structure: routingStructure(app, context.namespace, context.canaries, context.replica).generation,
+      structure: routingStructure(app, context.namespace, context.serving).generation,
     })),
   };
 }

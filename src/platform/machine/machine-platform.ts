@@ -8,7 +8,7 @@ import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import type { InstanceObservation, Observation } from '../observation.ts';
-import type { Platform, ActiveAppState, CanaryAccess } from '../platform.ts';
+import type { Platform, ActiveAppState, CanaryAccess, CodeQuestion } from '../platform.ts';
 import { isJobStep, type MachineStep } from '../step.ts';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { startLogRotation } from './processes/log-file.ts';
@@ -32,7 +32,7 @@ import { ProcessTable } from './processes/process-table.ts';
 import { scopeOf, type StateFolder } from './state/state-folder.ts';
 import { TableFiles } from './routing/table-files.ts';
 import { ownerOfProcess } from './processes/process-owner.ts';
-import { canaryOf } from '../../scaling/canary/canary.ts';
+import { changedCode } from './instances/changed-code.ts';
 
 export interface MachinePlatformOptions {
   /** The folder of `holdfast.yaml`, where instances run. */
@@ -145,19 +145,23 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return resolveMachineApp({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
   }
 
-  async observe(desired: MachineResolvedApp, active: MachineResolvedApp | undefined): Promise<Observation> {
+  async observe(
+    desired: MachineResolvedApp,
+    active: MachineResolvedApp | undefined,
+    accepted?: MachineResolvedApp,
+  ): Promise<Observation> {
     const now = Date.now();
     const current = active ?? desired;
     this.#app = current.app;
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
     const handoffs = this.#sessions.activity();
-    const seen = this.#instances.observe(activeServices(current));
+    const seen = this.#instances.observe(activeServices(current, accepted));
     const [instances, router] = await Promise.all([
       this.#sessions.observe(seen),
       this.#router.observe(current, seen, now),
     ]);
     const load = await this.#load.observe(this.#app, instances, router);
-    const ledger = this.#ledger.observe(current.replica === undefined ? current.ledger : undefined);
+    const ledger = this.#ledger.observe(current.serving?.idle === undefined ? current.ledger : undefined);
     this.#observed = {
       now,
       instances,
@@ -244,6 +248,10 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       case 'hand-over':
         return this.#sessions.handOff(step);
     }
+  }
+
+  changedCode(question: CodeQuestion): Promise<string | undefined> {
+    return changedCode(question, this.#context.folder);
   }
 
   canaryAccess(active: MachineResolvedApp): CanaryAccess {
@@ -355,11 +363,14 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   }
 }
 
-function activeServices({ app, environments, templates, canaries }: MachineResolvedApp): ActiveService[] {
+function activeServices(
+  { app, environments, templates }: MachineResolvedApp,
+  accepted?: MachineResolvedApp,
+): ActiveService[] {
   return app.services.map((service) => ({
     service,
     env: environments[service.name] ?? {},
     template: templates[service.name] ?? '',
-    oldHealth: canaryOf(canaries, service.name)?.stable?.health,
+    oldHealth: accepted?.app.services.find(({ name }) => name === service.name)?.health,
   }));
 }

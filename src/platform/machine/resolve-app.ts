@@ -126,6 +126,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
   const router = { ...routerPorts, ...(await resolveCertificates(context.state, app)) };
   return {
     app,
+    restarts,
     database,
     environments,
     listeners,

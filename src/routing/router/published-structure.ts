@@ -79,6 +79,7 @@ const publishedStructure = z.object({
       split: z
         .object({
           balanced: z.array(name).readonly(),
+          rejected: z.array(name).readonly().optional(),
           canary: z
             .object({
               instances: z.array(name).readonly(),

@@ -41,8 +41,10 @@ export interface Canary {
   readonly isDrill?: true;
   /** Why it was aborted. */
   readonly reason?: string;
-  /** Machine only: the old version, from which its instances are restarted. */
-  readonly stable?: Service;
+  /** It was aborted because the new version failed, and not on request or with another canary. */
+  readonly hasFailed?: true;
+  /** The instances of such a version that still exist. */
+  readonly rejectedIds?: readonly string[];
 }
 
 /** By service. */
@@ -78,10 +80,6 @@ export function belongsToRevision({ isDrill, from, revision }: Canary, active: s
   return (isDrill ? from : revision) === active;
 }
 
-export function hasAborted(canaries: Canaries = {}): boolean {
-  return Object.values(canaries).some(({ phase }) => phase === 'aborted');
-}
-
 export function versionOf(
   canary: Canary,
   { template }: { readonly template: string },
@@ -92,7 +90,7 @@ export function versionOf(
 
 /** Starts again from the first step with another revision. */
 export function restarted(canary: Canary, revision: string, now: number): Canary {
-  const { reason: _, isDrill: __, ...kept } = canary;
+  const { reason: _, isDrill: __, hasFailed: ___, ...kept } = canary;
   const discarded = [...new Set([...canary.discarded, canary.revision])].filter((one) => one !== revision);
   return {
     ...kept,
@@ -103,6 +101,7 @@ export function restarted(canary: Canary, revision: string, now: number): Canary
     discarded,
     canaryIds: [],
     servingIds: [],
+    rejectedIds: [],
   };
 }
 

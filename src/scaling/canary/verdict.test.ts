@@ -38,7 +38,6 @@ function decided(
     request: undefined,
     isRouted: true,
     unready: undefined,
-    failure: undefined,
     hasNewerSessions: false,
     ...facts,
   });

@@ -27,15 +27,14 @@ export interface CanaryFacts {
   readonly request: RolloutRequest | undefined;
   /** Whether every router follows the stored state. */
   readonly isRouted: boolean;
-  /** What the new instances still lack, and why they will not become ready. */
+  /** What the new instances still lack. The release phase rolls back a version that does not start. */
   readonly unready: string | undefined;
-  readonly failure: string | undefined;
   /** Whether the new version writes sessions in a format that the old one cannot read. */
   readonly hasNewerSessions: boolean;
 }
 
 export type Verdict =
-  | { readonly kind: 'wait' | 'pause' | 'abort'; readonly reason: string }
+  | { readonly kind: 'wait' | 'pause' | 'abort'; readonly reason: string; readonly hasFailed?: true }
   | { readonly kind: 'advance'; readonly to: Pick<Canary, 'phase' | 'share'>; readonly reason: string };
 
 /** Identifies a canary without revealing its token. */
@@ -51,8 +50,9 @@ const wait = (reason: string): Verdict => ({ kind: 'wait', reason });
 
 export function verdictOf(facts: CanaryFacts): Verdict {
   const { canary, evidence, isRouted, unready } = facts;
-  const reason = requested(facts) === 'abort' ? 'it was aborted on request' : failureOf(facts);
-  if (reason !== undefined) return { kind: 'abort', reason };
+  if (requested(facts) === 'abort') return { kind: 'abort', reason: 'it was aborted on request' };
+  const reason = failureOf(facts);
+  if (reason !== undefined) return { kind: 'abort', reason, hasFailed: true };
   if (canary.phase !== 'preparing' && unready !== undefined)
     return wait(`the new version is not ready: ${unready}`);
   if (!isRouted) return wait('waits for the routers');
@@ -70,11 +70,11 @@ function requested({ canary, request }: CanaryFacts): RolloutRequest['action'] |
   return applies === true ? request?.action : undefined;
 }
 
-function failureOf({ canary, evidence, failure }: CanaryFacts): string | undefined {
+function failureOf({ canary, evidence }: CanaryFacts): string | undefined {
   if (canary.phase === 'starting')
     return evidence?.smoke.state === 'failed'
       ? `the new version failed the smoke test: ${evidence.smoke.problem}`
-      : failure;
+      : undefined;
   if (canary.phase !== 'serving' || evidence === undefined) return undefined;
   const { crashes, downFor, comparison } = evidence;
   if (crashes.canary > 2 * crashes.stable + 1)

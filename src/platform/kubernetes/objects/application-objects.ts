@@ -30,8 +30,7 @@ import {
   canaryDeployment,
   isScaledByLoad,
 } from './service-objects.ts';
-import { canaryOf, keepsOldVersion, type Canaries } from '../../../scaling/canary/canary.ts';
-import type { ReplicaSiteRole } from '../../replica-site-role.ts';
+import { sideBySide, type Serving } from '../../../release/serving.ts';
 
 /** The inputs of rendering other than the application itself. */
 export interface RenderContext extends PolicyContext {
@@ -58,10 +57,9 @@ export interface RenderContext extends PolicyContext {
   readonly isActive: boolean;
   /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
-  /** The canaries, and the last known good spec, with which they are compared. */
-  readonly canaries?: Canaries;
+  readonly serving?: Serving;
+  /** The last known good spec, while some services keep instances of it. */
   readonly accepted?: App;
-  readonly replica?: ReplicaSiteRole | undefined;
   /** Returns the annotations of a service's live Deployment or StatefulSet. */
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   readonly random: (bytes: number) => string;
@@ -105,19 +103,15 @@ export function serviceLayer(app: App, context: RenderContext): DesiredObject[] 
  */
 function objectsOf(app: App, service: Service, context: RenderContext): DesiredObject[] {
   const { accepted = app } = context;
-  const canary = canaryOf(context.canaries, service.name);
+  const both = sideBySide(context.serving, service.name);
   const stable = accepted.services.find(({ name }) => name === service.name);
-  if (canary === undefined || !keepsOldVersion(canary) || stable === undefined)
-    return serviceObjects(inputOf(app, service, context));
+  if (both?.keepsOld !== true || stable === undefined) return serviceObjects(inputOf(app, service, context));
   const old = serviceObjects(inputOf(accepted, stable, context));
-  if (canary.phase === 'preparing') return old;
+  if (!both.runsNew) return old;
   const input = inputOf(app, service, { ...context, deployed: (name) => context.deployed(canaryName(name)) });
   // The autoscaler sees the load of both versions, and scales the old one.
-  const count = Math.max(
-    input.count,
-    isScaledByLoad(stable) && input.count > 0 ? canary.stableIds.length : 0,
-  );
-  return [...old, canaryDeployment({ ...input, count, ...(canary.isDrill && { hash: canary.revision }) })];
+  const count = Math.max(input.count, isScaledByLoad(stable) && input.count > 0 ? both.counts.old : 0);
+  return [...old, canaryDeployment({ ...input, count, ...(both.isCopy && { hash: both.revision }) })];
 }
 
 /** Returns the objects of the routers. */
@@ -125,7 +119,7 @@ export function routerLayer(app: App, context: RenderContext): DesiredObject[] {
   return routerObjects({
     app,
     ...context,
-    structure: routingStructure(app, context.namespace, context.canaries, context.replica),
+    structure: routingStructure(app, context.namespace, context.serving),
   });
 }
 
@@ -156,9 +150,9 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     owner,
     deleteData,
     ...defined({ ipv6, lacksZones, isBeingReleased }),
-    hasCanary: (canaryOf(context.canaries, service.name)?.canaryIds.length ?? 0) > 0,
+    hasCanary: (sideBySide(context.serving, service.name)?.counts.new ?? 0) > 0,
     count: context.count(service),
-    isIdle: context.replica !== undefined,
+    isIdle: context.serving?.idle !== undefined,
     exists: context.deployed(service.name) !== undefined,
     hasSurge: ANNOTATIONS.surge in (context.deployed(service.name) ?? {}),
     revision: digest([

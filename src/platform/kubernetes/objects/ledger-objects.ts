@@ -22,11 +22,11 @@ import {
   type Images,
 } from './container-settings.ts';
 import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
-import type { ReplicaSiteRole } from '../../replica-site-role.ts';
+import type { Serving } from '../../../release/serving.ts';
 
 export interface LedgerInput {
   readonly app: App;
-  readonly replica?: ReplicaSiteRole | undefined;
+  readonly serving?: Serving;
   readonly images: Images;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
@@ -44,7 +44,7 @@ const SECRETS = '/var/run/holdfast-ledger';
 
 /** Returns no objects for an application without a ledger. */
 export function ledgerObjects({
-  replica,
+  serving,
   app,
   images,
   namespace,
@@ -70,7 +70,7 @@ export function ledgerObjects({
     ]),
     manifest('apps/v1 Deployment', name, about, {
       spec: {
-        replicas: replica === undefined ? PROCESSES : 0,
+        replicas: serving?.idle === undefined ? PROCESSES : 0,
         revisionHistoryLimit: 3,
         selector: { matchLabels: selector },
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },

@@ -10,25 +10,16 @@ import type { PublishedStructure } from '../../../routing/router/published-struc
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 import { hasIngress, ingressPort } from './router-ingress.ts';
-import type { Canaries } from '../../../scaling/canary/canary.ts';
-import { structureWith, versionSplits } from '../../canary-routing.ts';
-import { type ReplicaSiteRole, structureAs } from '../../replica-site-role.ts';
+import { structureWith, versionSplits, type Serving } from '../../../release/serving.ts';
 
-/** A replica site's routers know no service, so no stopping instance waits for its sticky sessions. */
-export function routingStructure(
-  app: App,
-  namespace: string,
-  canaries?: Canaries,
-  replica?: ReplicaSiteRole,
-): PublishedStructure {
-  const own = ownStructure(app, namespace, canaries);
-  return replica === undefined
-    ? own
-    : { ...own, generation: structureAs(own.generation, replica), routes: [], backends: [], replica };
+/** An idle application's routers know no service, so no stopping instance waits for its sticky sessions. */
+export function routingStructure(app: App, namespace: string, serving?: Serving): PublishedStructure {
+  const own = ownStructure(app, namespace, serving);
+  if (serving?.idle === undefined) return own;
+  return { ...own, routes: [], backends: [], replica: defined({ forwardTo: serving.idle.forwardTo }) };
 }
 
-function ownStructure(app: App, namespace: string, canaries?: Canaries): PublishedStructure {
-  const splits = versionSplits(app, canaries);
+function ownStructure(app: App, namespace: string, serving?: Serving): PublishedStructure {
   const { routes } = app;
   const services = listeningServices(app);
   const { trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads } = app.router;
@@ -43,7 +34,7 @@ function ownStructure(app: App, namespace: string, canaries?: Canaries): Publish
     ...proxied,
     routes,
     ...rules,
-    backends: backendsOf(app, splits),
+    backends: backendsOf(app, versionSplits(app, serving)),
   };
   // A new readiness path does not justify a reload, because a 404 from the old path shows just as well that an instance
   // is up. It takes effect at the next reload.
@@ -63,7 +54,7 @@ function ownStructure(app: App, namespace: string, canaries?: Canaries): Publish
     ...(hasIngress(app) ? [proxied] : []),
     ...Object.entries(rules),
   ];
-  return { generation: structureWith(digest(about), splits), ...content };
+  return { generation: structureWith(digest(about), app, serving), ...content };
 }
 
 const HTTPS_PORT = 443;

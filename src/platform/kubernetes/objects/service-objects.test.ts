@@ -16,6 +16,7 @@ import { routingStructure } from './routing-structure.ts';
 import { inSoak } from '../../../../test/support/soak.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { drillCanary } from '../../../scaling/canary/drill-canary.ts';
+import { servingOf } from '../../../release/serving.ts';
 
 /** A change to the file or to the render context. */
 interface Change {
@@ -275,8 +276,8 @@ test('a canary stops scaling up by memory, which both versions would add to, but
   };
   assert.deepEqual(
     [
-      isHeld({ memory: '70%' }, { canaries }),
-      isHeld({ cpu: '70%' }, { canaries }),
+      isHeld({ memory: '70%' }, { serving: servingOf({ canaries }) }),
+      isHeld({ cpu: '70%' }, { serving: servingOf({ canaries }) }),
       isHeld({ memory: '70%' }, {}),
     ],
     [true, false, false],

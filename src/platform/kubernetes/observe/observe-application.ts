@@ -72,8 +72,8 @@ import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { canaryOf, keepsOldVersion, versionOf } from '../../../scaling/canary/canary.ts';
 import { podProblem } from './pod-problem.ts';
+import { sideBySide, sideOf } from '../../../release/serving.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
@@ -202,13 +202,12 @@ function rolloutOf(
 /** Returns the name and the instances of the workload that has the service's active version. */
 function releasedPart(
   { name }: Service,
-  { canaries }: ClusterResolvedApp,
+  { serving }: ClusterResolvedApp,
   instances: readonly InstanceObservation[],
 ): { part: string; own: InstanceObservation[] } {
-  const [canary, own] = [canaryOf(canaries, name), instances.filter(({ service }) => service === name)];
-  if (canary === undefined || !keepsOldVersion(canary) || canary.phase === 'preparing')
-    return { part: name, own };
-  return { part: canaryName(name), own: own.filter((one) => versionOf(canary, one) === 'canary') };
+  const [both, own] = [sideBySide(serving, name), instances.filter(({ service }) => service === name)];
+  if (both?.runsNew !== true) return { part: name, own };
+  return { part: canaryName(name), own: own.filter((one) => sideOf(both, one) === 'new') };
 }
 
 function ledgerObservation(

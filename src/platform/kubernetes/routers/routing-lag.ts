@@ -24,11 +24,11 @@ export interface ExpectedService {
 }
 
 export function expectedRouting(
-  { app, structure, replica }: ClusterResolvedApp,
+  { app, structure, serving }: ClusterResolvedApp,
   tables: Readonly<Record<string, OwnerTable>>,
   instances: readonly InstanceObservation[],
 ): ExpectedRouting {
-  if (replica !== undefined) return { structure, services: {} };
+  if (serving?.idle !== undefined) return { structure, services: {} };
   const services = listeningServices(app).map(({ name, stateful }) => {
     const ready = instances.filter(({ service, state }) => service === name && state === 'ready');
     const epoch = stateful === undefined ? undefined : expectedEpoch(stateful, tables[name]);

@@ -17,7 +17,7 @@ import { encodeStateData, stateEntryValue } from './state-encoding.ts';
 import type { Canaries, RolloutRequests } from '../../../scaling/canary/canary.ts';
 import { rolloutRequestsSchema } from '../../rollout-status.ts';
 import { unlessEmpty } from '../../../app/to-service.ts';
-import type { ReplicaSiteRole } from '../../replica-site-role.ts';
+import type { ReplicaSiteRole } from '../../../release/state.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;

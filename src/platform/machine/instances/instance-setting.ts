@@ -13,7 +13,7 @@ export interface ActiveService {
   /** The variables that all its instances share. */
   readonly env: Readonly<Record<string, string>>;
   readonly template: string;
-  /** The health checks of the version that a canary is compared with, which may lack the new ones' paths. */
+  /** The health checks of the last known good version, which may lack the new ones' paths. */
   readonly oldHealth?: Service['health'] | undefined;
 }
 

@@ -19,10 +19,17 @@ test('an instance that listens elsewhere or responds wrongly is reported with th
 });
 
 test('the addresses that a process listens on are found', async (t) => {
+  // Other test files share this process.
+  const others = new Set(listenedOn([process.pid]));
   const servers = ['127.0.0.1', '0.0.0.0', '::ffff:127.0.0.1'].map((host) => createServer().listen(0, host));
   t.after(() => servers.forEach((server) => server.close()));
   await Promise.all(servers.map((server) => once(server, 'listening')));
   const [one, all, mapped] = servers.map((server) => (server.address() as { port: number }).port);
   const heard = [`127.0.0.1:${one}`, `*:${all}`, `127.0.0.1:${mapped}`];
-  assert.deepEqual(listenedOn([process.pid]).toSorted(), heard.toSorted());
+  assert.deepEqual(
+    listenedOn([process.pid])
+      .filter((one) => !others.has(one))
+      .toSorted(),
+    heard.toSorted(),
+  );
 });

@@ -9,17 +9,17 @@ import type { RouterSpec, ServerSpec } from '../../../routing/router/config/rout
 import type { InstanceObservation } from '../../observation.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
-import { versionSplits } from '../../canary-routing.ts';
+import { versionSplits } from '../../../release/serving.ts';
 
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<
   MachineResolvedApp,
-  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries' | 'replica'
+  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'serving'
 >;
 
 /** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(
-  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries, replica }: RoutedApp,
+  { app, routerPort, tlsPort, acmeThumbprint, structure, serving }: RoutedApp,
   instances: readonly InstanceObservation[],
   sockets: RouterSpec['sockets'],
 ): RouterSpec {
@@ -30,12 +30,20 @@ export function routerSpec(
     port: routerPort,
     sockets,
     ...tlsSpec(app.router, tlsPort, acmeThumbprint),
-    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads, replica }),
+    ...defined({
+      trustedProxies,
+      redirects,
+      rateLimits,
+      accessLog,
+      maxHeaderSize,
+      retryReads,
+      replica: serving?.idle,
+    }),
     trustedHeaders: proxyHeaders(app.router, false),
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),
     routes: app.routes,
-    backends: backendsOf(app, versionSplits(app, canaries)).map((backend) => ({
+    backends: backendsOf(app, versionSplits(app, serving)).map((backend) => ({
       ...backend,
       servers: instances.filter((i) => i.service === backend.service).flatMap(serverSpec),
     })),

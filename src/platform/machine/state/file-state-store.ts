@@ -3,6 +3,8 @@ import { OperationError } from '../../../base/errors.ts';
 import type { ControllerState, ControllerStateStore } from '../../platform.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
+import { defined } from '../../../base/defined.ts';
+import type { App, Service } from '../../../app/model.ts';
 
 /**
  * The version of the stored application model. Increase it when the model changes incompatibly. An active application
@@ -14,6 +16,8 @@ interface Stored extends Omit<ControllerState, 'active'> {
   /** The stored name of `active`. */
   readonly inForce?: ControllerState['active'];
   readonly shape?: number;
+  /** Up to 0.4.0: the active version's contract. */
+  readonly contract?: string;
 }
 
 export function fileStateStore(state: StateFolder): ControllerStateStore {
@@ -23,8 +27,10 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
       if (text === undefined) return { scale: {}, restarts: {} };
       try {
         // Only this program writes the file, and only at this state version, so it is not validated.
-        const { shape, inForce, ...settings } = JSON.parse(text) as Stored;
-        return shape === SHAPE && inForce !== undefined ? { ...settings, active: inForce } : settings;
+        const { shape, inForce, accepted, contract, ...settings } = JSON.parse(text) as Stored;
+        if (shape !== SHAPE || inForce === undefined) return settings;
+        const state = { ...settings, active: inForce, ...defined({ accepted }) };
+        return state.code === undefined ? withLastGood(state, contract) : state;
       } catch (error) {
         throw new OperationError(`${state.settings} can't be read; remove it and start again`, {
           cause: error,
@@ -34,4 +40,22 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
     save: ({ active, ...settings }) =>
       writeJson(state.settings, { ...settings, inForce: active, shape: SHAPE } satisfies Stored),
   };
+}
+
+/** Up to 0.4.0 there was no last known good version. It is the active one, with the old service that each canary had stored. */
+function withLastGood(
+  state: ControllerState & { active: App },
+  contract: string | undefined,
+): ControllerState {
+  const kept = Object.values(state.canaries ?? {}).filter(
+    ({ phase }) => phase !== 'promoted' && phase !== 'withdrawn',
+  );
+  const old = kept.flatMap((one) => (one as { stable?: Service }).stable ?? []);
+  const services = state.active.services.map(
+    (service) => old.find(({ name }) => name === service.name) ?? service,
+  );
+  const code = { ...defined({ contract }), restarts: state.restarts };
+  // A canary of new code in the same file differs from its old version only by a restart.
+  const accepted = old.length === 0 ? code : { ...code, restarts: {} };
+  return { ...state, accepted: { ...state.active, services }, code: { active: code, accepted } };
 }

@@ -99,6 +99,8 @@ export interface VersionSplit {
   /** The instances that requests are balanced over. */
   readonly balanced: readonly string[];
   readonly canary?: CanarySpec | undefined;
+  /** The instances of a version that has failed. Their sticky users follow the owner table. */
+  readonly rejected?: readonly string[] | undefined;
 }
 
 export interface CanarySpec {

@@ -2,23 +2,24 @@
  * Collects the evidence on an application's canaries: it samples the routers' counters, and sends the smoke requests. It
  * is only kept in memory, so a new controller watches the current step again instead of passing it unseen.
  */
-import type { SmokeRequest } from '../app/model.ts';
-import { growthOf, total } from '../base/latency-buckets.ts';
-import type { CanaryAccess } from '../platform/platform.ts';
-import { PREVIEW_HEADER } from '../routing/router/config/canary-lines.ts';
-import type { VersionCounters } from '../routing/router/router-state.ts';
-import { canaryOf, isUnderWay, type Canaries, type Canary } from '../scaling/canary/canary.ts';
+import type { SmokeRequest } from '../../app/model.ts';
+import { growthOf, total } from '../../base/latency-buckets.ts';
+import type { CanaryAccess } from '../../platform/platform.ts';
+import { PREVIEW_HEADER } from '../../routing/router/config/canary-lines.ts';
+import type { VersionCounters } from '../../routing/router/router-state.ts';
+import { canaryOf, isUnderWay, type Canaries, type Canary } from '../../scaling/canary/canary.ts';
 import {
   combined,
   compareVersions,
   SAMPLE_MS,
   type TrafficSample,
   type VersionTraffic,
-} from '../scaling/canary/compare.ts';
-import { stageOf, type CanaryEvidence, type CanaryFacts } from '../scaling/canary/verdict.ts';
-import type { PhaseInput } from './phase.ts';
-import { factsOf, hasDatabase, instancesOf } from './phases/canaries.ts';
-import { listeningServices } from '../app/listening-services.ts';
+} from '../../scaling/canary/compare.ts';
+import { stageOf, type CanaryEvidence, type CanaryFacts } from '../../scaling/canary/verdict.ts';
+import type { PhaseInput } from '../phase.ts';
+import { factsOf, instancesOf } from './phase.ts';
+import { hasDatabase } from '../progress.ts';
+import { listeningServices } from '../../app/listening-services.ts';
 
 const MOST_SAMPLES = 300;
 /** A longer time between two samples is a jump of the clock or a pause of the controller. */

@@ -4,9 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Service } from '../../app/model.ts';
-import { withCanaries } from '../../platform/canary-routing.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
-import type { CanaryStep } from '../../platform/step.ts';
 import {
   ALL_USERS,
   canaryOf,
@@ -24,6 +22,8 @@ import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { asksForDrill, drillCanary, drillVerdict, isAwaited } from '../../scaling/canary/drill-canary.ts';
+import { servingOf, withServing } from '../../release/serving.ts';
+import type { ReleaseStep } from '../../release/state.ts';
 
 export interface JudgedCanary {
   readonly service: Service;
@@ -32,7 +32,7 @@ export interface JudgedCanary {
   readonly verdict: Verdict | undefined;
 }
 
-export function planCanaries(input: PhaseInput): PhasePlan<CanaryStep> {
+export function planCanaries(input: PhaseInput): PhasePlan<ReleaseStep> {
   const judged = judgeCanaries(input);
   const planned = judged.map((one) => ({ ...one, next: nextState(one, input) }));
   const canaries = {
@@ -147,35 +147,25 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
     evidence: input.evidence?.get(name),
     request: requestFor(name, input),
     isRouted:
-      structure === withCanaries(desired.active, desired.canaries).structure &&
+      structure === withServing(desired.active, servingOf(desired)).structure &&
       lacks.length === 0 &&
       fresh.every(isServed),
-    ...readinessOf(service, fresh, input),
+    unready: lackOf(service, fresh, input),
     hasNewerSessions: Math.max(...formats(fresh)) > Math.min(...formats(stable)),
   };
 }
 
-function readinessOf(
+function lackOf(
   service: Service,
   instances: readonly InstanceObservation[],
-  input: PhaseInput,
-): Pick<CanaryFacts, 'unready' | 'failure'> {
-  const count = instanceCount(service, input.desired.scale);
+  { desired }: PhaseInput,
+): string | undefined {
+  const count = instanceCount(service, desired.scale);
   const ready = instances.filter(
     ({ state, session }) =>
       state === 'ready' && (service.stateful?.handoff !== true || (session?.answer?.epoch ?? 0) > 0),
   );
-  // On a cluster, the release phase rolls back a version that does not start.
-  const mayFail = input.observed.rollouts === undefined && hasDatabase(input);
-  const failed = instances.find(({ failed, state }) => mayFail && failed && state !== 'ready');
-  return {
-    unready: ready.length < count ? `${ready.length} of ${count} ready` : undefined,
-    failure: failed && `the new version does not start: ${failed.id}: ${failed.problem ?? failed.state}`,
-  };
-}
-
-export function hasDatabase({ observed }: PhaseInput): boolean {
-  return ['none', 'ready'].includes(observed.database.state);
+  return ready.length < count ? `${ready.length} of ${count} ready` : undefined;
 }
 
 /** Returns a version's instances, without those that are being removed. */
@@ -215,9 +205,18 @@ function nextState(
     stableIds: ids('stable'),
     canaryIds: ids('canary'),
     servingIds: ids('canary', isServer),
+    ...(canary.hasFailed && { rejectedIds: rejectedIds(name, canary, input) }),
   };
   if (verdict !== undefined) return following(next, verdict, now);
   return isOver(next, revision, input) && !isAwaited(next, requestFor(name, input), now) ? undefined : next;
+}
+
+/** These include the draining instances, whose users would otherwise stay. */
+function rejectedIds(name: string, canary: Canary, { observed }: PhaseInput): string[] {
+  return observed.instances
+    .filter((one) => one.service === name && one.state !== 'dead' && versionOf(canary, one) === 'canary')
+    .map(({ id }) => id)
+    .toSorted();
 }
 
 function following(canary: Canary, verdict: Verdict, now: number): Canary {
@@ -229,6 +228,8 @@ function following(canary: Canary, verdict: Verdict, now: number): Canary {
     share: 0,
     since: now,
     reason: verdict.reason,
+    // A drill's instances work, so their users keep their sessions.
+    ...(verdict.hasFailed && !canary.isDrill && { hasFailed: true }),
   };
 }
 

@@ -1,0 +1,22 @@
+/** Plans the first steps for a version without applying them, for `up --dry-run`. */
+import { announcedContract } from '../contract.ts';
+import type { PhaseInput } from '../phase.ts';
+import { MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
+import { nextState } from '../../release/state.ts';
+
+export function firstSteps(input: PhaseInput): readonly NamedPhasePlan[] {
+  const desired = { ...input.desired, refused: undefined };
+  const { latest, active } = desired;
+  const now = plan(MACHINE_PHASES, { ...input, desired });
+  // If the desired version could be activated at once, the plan shows what would follow from that.
+  const admit = now.flatMap(({ steps }) => steps).find((step) => step.kind === 'admit');
+  const state = admit && nextState(desired, admit, { ...input.observed, latest, token: () => 'preview' });
+  const observed = { ...input.observed, lacksCode: { active: {}, accepted: {} } };
+  const phases = (
+    state === undefined
+      ? now
+      : plan(MACHINE_PHASES, { ...input, observed, desired: { ...desired, ...state } })
+  ).filter(({ name }) => name !== 'release');
+  const announced = announcedContract(latest, active);
+  return phases.map((phase) => (phase.name === 'contract' ? { ...phase, waiting: announced } : phase));
+}

@@ -1,0 +1,50 @@
+/** Decides whether a draining instance on a machine still has users. Pure. */
+import type { Service } from '../../app/model.ts';
+import { servingOf, sideBySide, sideOf } from '../../release/serving.ts';
+import type { OwnerTable } from '../../routing/owner-table.ts';
+import type { Traffic } from '../../scaling/rollout.ts';
+import type { PhaseInput } from '../phase.ts';
+
+/** Returns how many users an instance still has. Without a router there are no requests, but there may be sessions. */
+export function traffic(id: string, service: Service, input: PhaseInput): Traffic {
+  // TCP connections may last forever, so the instance closes them itself when it is stopped.
+  if (service.isTcp) return { drained: input.observed.serviceProxy?.state !== 'outdated', users: 0 };
+  const owns = service.stateful?.handoff === true && input.tables[service.name]?.owners.includes(id);
+  // While it is an owner, some of its sessions are not yet on enough other instances.
+  return owns === true
+    ? { drained: false, users: sessionsOf(id, input.observed) }
+    : routedTraffic(id, service, input);
+}
+
+function routedTraffic(id: string, service: Service, input: PhaseInput): Traffic {
+  const { observed, tables } = input;
+  const backend = observed.router.backends[service.name];
+  const server = backend?.servers.find((s) => s.name === id);
+  // A router that is running but not responding may still send users there.
+  if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
+  if (service.stateful === undefined)
+    return { drained: server.draining && server.requests === 0, users: server.requests };
+  const users = Math.max(server.pins ?? 0, server.requests);
+  const isEmpty = (server.pins !== undefined && users === 0) || isRejected(id, service, input);
+  return { drained: isEmpty && isClosed(id, backend?.epoch, tables[service.name]), users };
+}
+
+/** For the users of a version that fails, a new session is better than errors until the old one ends. */
+function isRejected(id: string, { name }: Service, { desired, observed }: PhaseInput): boolean {
+  const both = sideBySide(servingOf(desired), name);
+  return (
+    both?.isRejected === true &&
+    observed.instances.some((one) => one.id === id && sideOf(both, one) === 'new')
+  );
+}
+
+function sessionsOf(id: string, { instances }: PhaseInput['observed']): number {
+  return instances.find((instance) => instance.id === id)?.session?.answer?.sessions ?? 0;
+}
+
+/**
+ * Whether no new user can arrive: the router uses the current owner table, and that table does not name the instance.
+ */
+function isClosed(id: string, epoch: number | undefined, table: OwnerTable | undefined): boolean {
+  return table !== undefined && table.epoch === epoch && !table.owners.includes(id);
+}
