@@ -4,9 +4,9 @@ import { EXIT_FAILED } from '../base/errors.ts';
 import { canariesOf, steerCanaries, type ServiceRollout } from '../client/canaries.ts';
 import { connect } from '../client/connect.ts';
 import { targetFlags } from '../client/problems.ts';
-import type { RolloutRequest } from '../scaling/canary/canary.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
+import type { RolloutRequest } from '../scaling/rollout-request.ts';
 
 export interface PromoteOptions extends CommonOptions {
   readonly all?: boolean;

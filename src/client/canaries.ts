@@ -3,7 +3,7 @@ import { OperationError, UserError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll.ts';
 import type { ApplicationControl } from '../controller/control.ts';
 import type { RolloutStatus } from '../platform/rollout-status.ts';
-import type { RolloutRequest } from '../scaling/canary/canary.ts';
+import type { RolloutRequest } from '../scaling/rollout-request.ts';
 
 export type ServiceRollout = RolloutStatus & { readonly service: string };
 

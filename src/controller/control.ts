@@ -4,7 +4,7 @@ import type { History } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
-import type { RolloutRequests } from '../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../scaling/rollout-request.ts';
 
 /** A status as a client reports it. */
 export interface AppStatus extends Status {

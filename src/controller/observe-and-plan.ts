@@ -11,7 +11,7 @@ import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
 import type { CanaryWatch } from './canary/watch.ts';
 
 export interface PlanDependencies<P extends ResolvedApp, S extends Step> {
-  readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'>;
+  readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'versionProbes'>;
   readonly phases: readonly Phase<S>[];
   /** These are kept between reconciliations. */
   readonly scaling: LoadScaling;
@@ -32,7 +32,7 @@ export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
   const seen = { desired, observed, tables: platform.tables() };
   const input = {
     ...seen,
-    evidence: await canaries?.observe(seen, () => desired.active && platform.canaryAccess?.(desired.active)),
+    evidence: await canaries?.observe(seen, () => desired.active && platform.versionProbes?.(desired.active)),
   };
   const phases = plan(all, input);
   const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({

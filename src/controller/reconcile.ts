@@ -13,7 +13,7 @@ import {
   type ResolvedApp,
   type ControllerState,
   type ControllerStateStore,
-  type CanaryAccess,
+  type VersionProbes,
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
 import { componentOfStep, type ClusterStep, type Upkeep } from '../platform/step.ts';
@@ -41,7 +41,7 @@ export interface ReconcilePlatform<P extends ResolvedApp> {
    */
   confirm(): Promise<void>;
   apply(step: ClusterStep, desired: P, active: P | undefined): Promise<void>;
-  canaryAccess?(): CanaryAccess | undefined;
+  versionProbes?(): VersionProbes | undefined;
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the changes of a service's owner table, newest first. */
   history(service: string): readonly TableChange[];

@@ -8,11 +8,11 @@ import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
-import type { RolloutRequests } from '../scaling/canary/canary.ts';
 import type { VersionCounters } from '../routing/router/router-state.ts';
 import type { SmokeResult } from './smoke-request.ts';
 import type { Serving } from '../release/serving.ts';
 import type { ReleaseState, Version } from '../release/state.ts';
+import type { RolloutRequests } from '../scaling/rollout-request.ts';
 
 /** An application with everything resolved that depends on the platform. */
 export interface ResolvedApp extends Version {
@@ -27,8 +27,8 @@ export interface ResolvedApp extends Version {
   readonly serving?: Serving;
 }
 
-/** The controller's access to the routers during a canary. Neither method throws. */
-export interface CanaryAccess {
+/** What the controller uses to compare two versions through the routers. Neither method throws. */
+export interface VersionProbes {
   /** Returns the counters of the routers that respond. */
   counters(): Promise<readonly VersionCounters[]>;
   smoke(request: SmokeRequest): Promise<SmokeResult>;
@@ -67,7 +67,7 @@ export interface Platform<P extends ResolvedApp = ResolvedApp> {
   apply(step: MachineStep, desired: P, active: P | undefined): Promise<void>;
   /** Returns a file of the service's code that has changed, if there is one. It does not throw. */
   changedCode(question: CodeQuestion): Promise<string | undefined>;
-  canaryAccess?(active: P): CanaryAccess | undefined;
+  versionProbes?(active: P): VersionProbes | undefined;
   /** Returns the last published owner table of each service. */
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the id of the instance that this user's sticky session points to, if there is one. */

@@ -1,6 +1,6 @@
 /** The status of a service's canary release, and the requests that steer it. */
 import * as z from 'zod';
-import { ROLLOUT_ACTIONS } from '../scaling/canary/canary.ts';
+import { ROLLOUT_ACTIONS } from '../scaling/rollout-request.ts';
 
 const latency = (name: string): z.ZodExactOptional<z.ZodInt> =>
   z.int().describe(`The ${name} of its response times, in ms.`).exactOptional();

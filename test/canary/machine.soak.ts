@@ -103,7 +103,7 @@ test('a version that is slow, or that keeps crashing, is rolled back', async () 
   await using front = new Visitors(`${site.url}visit`, 40);
   for (const [version, reason] of [
     ['slow', /rolled back: .*\d ms/],
-    ['crashing', /rolled back: .*crashed \d+ times/],
+    ['crashing', /rolled back: .*(crashed \d+ times|exit code)/],
   ] as const) {
     assert.match(await exits(1, site.release({ version, rollout: { steps: [50], hold: '10m' } })), reason);
     await front.untilAllHave('1');

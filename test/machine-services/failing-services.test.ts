@@ -14,7 +14,7 @@ services:
 routes: { /: shop, /extra: extra }
 `;
 
-test('a crash-looping service is reported with its last log lines, and the others keep running', async () => {
+test('a crash-looping service is reported while the others keep running, and a release that crashes is rolled back', async () => {
   const fixture = (name: string): string =>
     `await import(${JSON.stringify(import.meta.resolve(`../fixtures/${name}.ts`))});\n`;
   await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
@@ -50,12 +50,27 @@ test('a crash-looping service is reported with its last log lines, and the other
   assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
   assert.equal(app.pids()['shop-1'], before, 'the other service was not touched');
   assert.equal((await app.run(['status'])).code, 0);
+
+  await app.write('extra.mjs', fixture('crashing'));
+  const failed = await app.run(['up', '--detach', '--restart']);
+  assert.equal(failed.code, 1);
+  const [, log = ''] =
+    /rolled back: extra: .*exit code 1.*; see holdfast logs (\S+)/.exec(failed.stderr) ?? [];
+  assert.match((await app.must('logs', log)).stdout, /the configuration is missing/, failed.stderr);
+  assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
+  assert.equal((await app.run(['up', '--detach'])).code, 1, 'the same code is not tried again');
+  process.kill(app.pids()['extra-1'] ?? assert.fail(), 'SIGKILL');
+  await statusWhen(app, 'the old instance is not restarted from the new code', ({ waiting }) =>
+    waiting.some(({ part, reason }) => part === 'extra' && reason.includes('extra.mjs has changed')),
+  );
+  assert.match((await app.run(['status'])).stdout, /holdfast up --detach --restart/);
+  await app.write('extra.mjs', fixture('counter'));
+  await app.must('up', '--detach', '--restart');
+  assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
 });
 
 test('a service that dies is restarted with backoff', async () => {
-  await using app = await AppFolder.create(withService(services.counter));
-  await app.must('up', '--detach');
-  await app.edit(`extra: { run: "${services.counter}"`, `extra: { run: "${services.crashing}"`);
+  await using app = await AppFolder.create(withService(services.crashing));
   const up = app.start(['up', '--detach']);
   const pauses: number[] = [];
   for (const failures of [1, 2, 3]) {

@@ -28,7 +28,7 @@ const isNew = (pod: unknown): boolean =>
 /** Every pod gets 50 requests a second, and those of the bad release fail half of them. */
 function addTraffic({ api, routers }: Simulation): void {
   const began = api.now;
-  routers.canary = {
+  routers.probes = {
     smoke: () => assert.fail('there are no smoke requests'),
     async counters() {
       const requests = (api.now - began) / 20;

@@ -139,7 +139,7 @@ export class SimulatedMachine {
       apply: (step, _, active) => write(() => this.#apply(step, active ?? assert.fail())),
       changedCode: async ({ since }) =>
         this.noticesCode && this.#folder.at > since ? 'server.js' : undefined,
-      canaryAccess: () => ({ counters: async () => counters(), smoke: () => assert.fail() }),
+      versionProbes: () => ({ counters: async () => counters(), smoke: () => assert.fail() }),
       tables: () => ({}),
       history: () => [],
       onChange: () => () => undefined,

@@ -7,7 +7,7 @@ import type { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cac
 import { decodeStructure } from '../../src/routing/router/published-structure.ts';
 import type { RouterState } from '../../src/routing/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
-import type { CanaryAccess } from '../../src/platform/platform.ts';
+import type { VersionProbes } from '../../src/platform/platform.ts';
 
 export class SimulatedRouters {
   readonly #api: SimulatedApi;
@@ -18,7 +18,7 @@ export class SimulatedRouters {
   /** The number of requests so far. */
   questions = 0;
   /** The traffic during a canary. */
-  canary: CanaryAccess | undefined;
+  probes: VersionProbes | undefined;
   readonly #computed: () => ReconcileCache;
 
   constructor(api: SimulatedApi, computed: () => ReconcileCache) {
@@ -28,7 +28,7 @@ export class SimulatedRouters {
 
   /** The interface through which controllers query them. */
   readonly ask: ConnectRouters = () => ({
-    canary: this.canary,
+    probes: this.probes,
     users: () => Promise.resolve(undefined),
     state: ({ metadata }) => {
       this.questions += 1;

@@ -26,7 +26,7 @@ import {
 import type { ClusterApp } from './connection.ts';
 import { explainUser } from './explain-user.ts';
 import { retryMigrations } from './retry-migrations.ts';
-import type { RolloutRequests } from '../../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
 /** The polling interval for an App, in ms. */
 export const PACE = 400;

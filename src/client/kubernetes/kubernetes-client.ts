@@ -29,7 +29,7 @@ import { hasController } from './doctor/cluster-checks.ts';
 import { appPods, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
 import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
 import { withoutController } from './without-controller.ts';
-import type { RolloutRequests } from '../../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
 export async function connectKubernetes(target: Target): Promise<KubernetesClient> {
   return new KubernetesClient(await connectCluster(target), target);

@@ -24,7 +24,7 @@ import { controlClient, NotRunning, requireStillRunning } from './control-client
 import { lastLines, readLogs } from './log-reader.ts';
 import { recordedEvents, recordEvent } from './recorded-events.ts';
 import { warnOfOtherController } from './running-version.ts';
-import type { RolloutRequests } from '../../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
 export async function connectMachine(target: Target): Promise<MachineClient> {
   const location = await findAppFolder(target);

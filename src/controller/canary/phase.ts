@@ -16,7 +16,6 @@ import {
   withdrawn,
   type Canary,
   belongsToRevision,
-  type RolloutRequest,
 } from '../../scaling/canary/canary.ts';
 import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
@@ -24,6 +23,7 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { asksForDrill, drillCanary, drillVerdict, isAwaited } from '../../scaling/canary/drill-canary.ts';
 import { servingOf, withServing } from '../../release/serving.ts';
 import type { ReleaseStep } from '../../release/state.ts';
+import type { RolloutRequest } from '../../scaling/rollout-request.ts';
 
 export interface JudgedCanary {
   readonly service: Service;

@@ -4,7 +4,7 @@
  */
 import type { SmokeRequest } from '../../app/model.ts';
 import { growthOf, total } from '../../base/latency-buckets.ts';
-import type { CanaryAccess } from '../../platform/platform.ts';
+import type { VersionProbes } from '../../platform/platform.ts';
 import { PREVIEW_HEADER } from '../../routing/router/config/canary-lines.ts';
 import type { VersionCounters } from '../../routing/router/router-state.ts';
 import { canaryOf, isUnderWay, type Canaries, type Canary } from '../../scaling/canary/canary.ts';
@@ -40,7 +40,10 @@ export class CanaryWatch {
   #counters: readonly VersionCounters[] = [];
   #sampledAt = -Infinity;
 
-  async observe(input: PhaseInput, connect: () => CanaryAccess | undefined): Promise<PhaseInput['evidence']> {
+  async observe(
+    input: PhaseInput,
+    connect: () => VersionProbes | undefined,
+  ): Promise<PhaseInput['evidence']> {
     const watched = (input.desired.active?.app.services ?? []).flatMap((service) => {
       const canary = canaryOf(input.desired.canaries, service.name);
       const facts = canary && factsOf(service, canary, input);
@@ -146,7 +149,7 @@ class StageWatch {
   }
 
   /** Continues with the request that failed last, because the earlier ones may not be safe to repeat. */
-  async smokeTest(requests: readonly SmokeRequest[], access: CanaryAccess): Promise<void> {
+  async smokeTest(requests: readonly SmokeRequest[], access: VersionProbes): Promise<void> {
     const progress = this.#smoke;
     if (progress.isRunning || this.evidence.smoke.state !== 'pending') return;
     progress.isRunning = true;

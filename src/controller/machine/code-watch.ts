@@ -3,6 +3,10 @@ import type { Observation } from '../../platform/observation.ts';
 import type { Platform, ResolvedApp } from '../../platform/platform.ts';
 import type { Desired } from '../desired.ts';
 
+/** The one command that leads from a failed release back to a healthy application. */
+export const RECOVERY =
+  'Fix the code or the file, or restore the previous ones, then: holdfast up --detach --restart';
+
 const UNKNOWN = 'its folder is being checked for new code';
 
 export class CodeWatch {
@@ -36,7 +40,7 @@ export class CodeWatch {
           void this.#platform
             .changedCode({ service, apps: [version.app, latest.app], since })
             .then((file) => {
-              answers.set(key, file && `${file} has changed since its instances started`);
+              answers.set(key, file && `${file} has changed since its instances started. ${RECOVERY}`);
               this.#onChange();
             });
         }

@@ -35,7 +35,7 @@ import { isReleaseStep, type ReleaseStep } from '../../release/state.ts';
 import type { Desired } from '../desired.ts';
 import type { AppStatus } from '../control.ts';
 import { jobVersion } from '../jobs.ts';
-import { CodeWatch } from './code-watch.ts';
+import { CodeWatch, RECOVERY } from './code-watch.ts';
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { firstSteps } from './first-steps.ts';
@@ -45,9 +45,6 @@ const BUSY_INTERVAL = 100;
 const IDLE_INTERVAL = 2_000;
 /** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
-
-const AFTER_ROLLBACK =
-  'Fix the code or the file, or restore the previous ones, then: holdfast up --detach --restart';
 
 type PlannedStep = ReleaseStep | MachineStep;
 
@@ -145,7 +142,7 @@ export class Controller<P extends ResolvedApp> {
       atWork: atWork || this.#planned?.latest !== desired.latest || this.#planned.active !== desired.active,
     });
     const { app, restarts, migrationSet } = desired.latest;
-    const problem = desired.refused && `the release was rolled back: ${desired.refused}\n${AFTER_ROLLBACK}`;
+    const problem = desired.refused && `the release was rolled back: ${desired.refused}\n${RECOVERY}`;
     return {
       ...status,
       release: shortDigest(JSON.stringify([app, restarts, migrationSet])),
@@ -228,14 +225,14 @@ export class Controller<P extends ResolvedApp> {
   }
 
   async #planAndBegin(desired: Desired<P>): Promise<void> {
-    const platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'> = {
+    const platform: Pick<Platform<P>, 'observe' | 'tables' | 'versionProbes'> = {
       observe: async (latest, active) => {
         const served = active && withServing(active, servingOf(desired));
         const seen = await this.#platform.observe(latest, served, desired.accepted);
         const lacksCode = this.#code.observe(desired, this.store.loadedAt);
         return withUsers({ ...seen, lacksCode }, desired, (service) => this.#usersOf(service));
       },
-      canaryAccess: (active) => this.#platform.canaryAccess?.(active),
+      versionProbes: (active) => this.#platform.versionProbes?.(active),
       tables: () => this.#platform.tables(),
     };
     const round = await observeAndPlan(desired, {

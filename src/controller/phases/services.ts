@@ -152,10 +152,7 @@ function lackingCode(
   { observed }: PhaseInput,
 ): string | undefined {
   const reason = observed.lacksCode?.[version][name];
-  return (
-    reason &&
-    `a release to succeed before it starts instances, because ${reason}. Fix the code or restore the previous one, then: holdfast up --detach --restart`
-  );
+  return reason && `a release to succeed before it starts instances, because ${reason}`;
 }
 
 function startsLostCode(

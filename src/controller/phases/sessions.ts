@@ -170,7 +170,7 @@ function participantsOf(view: ServiceView): Map<string, Participant> {
   const found = view.instances
     .flatMap((instance) => participant(instance, view) ?? [])
     .map((one): Participant =>
-      view.split?.newIds.includes(one.member.id) === true ? { ...one, isCanary: true } : one,
+      view.split?.newIds.includes(one.member.id) === true ? { ...one, isNewVersion: true } : one,
     );
   const missing = (view.activity.missing ?? []).map(silentMember);
   return new Map([...missing, ...found].map((participant) => [participant.member.incarnation, participant]));

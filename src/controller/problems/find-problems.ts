@@ -20,7 +20,6 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...ofComparison(status.database),
     ...ofMigrations(status),
     ...status.services.flatMap((service) => ofService(service, now)),
-    ...ofCanaries(status),
     ...(status.jobs ?? []).flatMap(ofJob),
     ...ofBackup(status),
     ...(status.redundancy ?? []).flatMap((text) => warning(status.name, text, 'status')),
@@ -144,13 +143,6 @@ function ofService(service: ServiceStatus, now: number | undefined): Symptom[] {
     ...warning(name, lost && `sessions were lost${ago(lost.at)}: ${lost.reason}`, 'logs controller'),
     ...(alone === 0 ? [] : warning(name, `${counted(alone, 'slot')} without a backup owner`, 'status')),
   ];
-}
-
-/** A canary that a drill or another release has ended is no problem. */
-function ofCanaries({ state, services }: AppStatus): Symptom[] {
-  return services
-    .filter(({ rollout }) => state === 'failing' && rollout?.state === 'aborted')
-    .flatMap(({ name, rollout }) => problem('canary', name, rollout?.message, { command: 'rollout status' }));
 }
 
 /** No outage of another component explains these failures of a pod. */

@@ -9,7 +9,6 @@ export const KINDS = [
   'service-down',
   'migration',
   'release',
-  'canary',
   'divergence',
   'database-server',
   'instance',
@@ -31,8 +30,6 @@ const EXPLAINS: Readonly<Partial<Record<Kind, Partial<Record<'anywhere' | 'withi
   'ledger-down': { anywhere: ['service-down', 'instance'], within: ['wait'] },
   'service-down': { within: ['service-down', 'instance', 'wait'] },
   migration: { anywhere: ['wait'] },
-  release: { anywhere: ['canary'] },
-  canary: { anywhere: ['canary'], within: ['instance', 'wait'] },
   instance: { within: ['wait'] },
 };
 

@@ -200,3 +200,16 @@ test('a release is confirmed before HAProxy has started, for as long as it lasts
   assert.equal(memory.hasReleased('login', 'b', 3), false);
   assert.equal(memory.hasReleased('login', 'a', FOR_EVER), false, 'it has not ended');
 });
+
+test('the users of a version that has failed leave it as soon as the table names another owner', () => {
+  const [old, bad] = [pod('old'), pod('bad')];
+  const backends = structure.backends.map((one) => ({
+    ...one,
+    split: { balanced: ['old'], rejected: ['bad'] },
+  }));
+  const tracker = new EndpointTracker();
+  const recall = (owners: string[]) =>
+    tracker.recall({ ...seen([old, bad], owners), structure: { ...structure, backends } }, held, 0);
+  assert.equal(isFreed(recall(['old', 'bad']), bad), false);
+  assert.deepEqual([isFreed(recall(['old']), bad), names(recall(['old']))], [true, ['old']]);
+});

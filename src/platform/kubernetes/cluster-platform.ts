@@ -13,7 +13,7 @@ import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';
-import { StepRefused, type CanaryAccess } from '../platform.ts';
+import { StepRefused, type VersionProbes } from '../platform.ts';
 import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating, isNotFound, KubeApiError } from '../../kube/kube-error.ts';
@@ -197,10 +197,10 @@ export class ClusterPlatform {
     };
   }
 
-  canaryAccess(): CanaryAccess | undefined {
+  versionProbes(): VersionProbes | undefined {
     const { view, routers } = this.#input;
     const token = view.get<Secret>('Secret', { namespace: this.#namespace, name: tokenSecret(this.#name) });
-    return routers(view.of<Pod>('Pod', this.#ref()), token).canary;
+    return routers(view.of<Pod>('Pod', this.#ref()), token).probes;
   }
 
   #emptyStart(app: App): ReturnType<typeof emptyStartHold> {

@@ -8,7 +8,7 @@ import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import type { InstanceObservation, Observation } from '../observation.ts';
-import type { Platform, ActiveAppState, CanaryAccess, CodeQuestion } from '../platform.ts';
+import type { Platform, ActiveAppState, VersionProbes, CodeQuestion } from '../platform.ts';
 import { isJobStep, type MachineStep } from '../step.ts';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { startLogRotation } from './processes/log-file.ts';
@@ -254,8 +254,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return changedCode(question, this.#context.folder);
   }
 
-  canaryAccess(active: MachineResolvedApp): CanaryAccess {
-    return this.#router.canaryAccess(active);
+  versionProbes(active: MachineResolvedApp): VersionProbes {
+    return this.#router.versionProbes(active);
   }
 
   tables(): Readonly<Record<string, OwnerTable>> {

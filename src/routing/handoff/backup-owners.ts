@@ -59,12 +59,12 @@ function apartFrom(
   places: readonly InstancePlacement[],
 ): readonly number[] {
   const all = candidates.filter((index) => index !== owner);
-  const { isCanary, formatVersion = 0, zone, node } = places[owner] ?? {};
+  const { isNewVersion, formatVersion = 0, zone, node } = places[owner] ?? {};
   // An old instance could not serve a canary's sessions of a newer format after a crash.
-  const readers = isCanary
+  const readers = isNewVersion
     ? all.filter((index) => (places[index]?.formatVersion ?? Infinity) >= formatVersion)
     : all;
-  const proven = readers.filter((index) => places[index]?.isCanary !== true);
+  const proven = readers.filter((index) => places[index]?.isNewVersion !== true);
   const others = [proven, readers].find((found) => found.length > 0) ?? all;
   const inOtherZones = others.filter((index) => places[index]?.zone !== zone);
   if (inOtherZones.length > 0) return inOtherZones;

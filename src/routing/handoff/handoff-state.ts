@@ -11,7 +11,7 @@ export interface InstancePlacement {
   /** They are also placed in different zones if possible. */
   readonly zone?: string;
   /** A new version that is still on trial holds replicas only if no other instance can. */
-  readonly isCanary?: true;
+  readonly isNewVersion?: true;
   /** The newest session format that it can read. */
   readonly formatVersion?: number;
 }

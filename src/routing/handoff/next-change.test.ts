@@ -395,7 +395,7 @@ test("a new controller leaves a canary's replicas in place until it knows the se
   const all = (known: Partial<Participant>): States =>
     states(
       ...['a', 'b'].map((id) => ({ ...participant(id), formatVersion: 1 })),
-      ...['c', 'd'].map((id) => ({ ...participant(id), isCanary: true as const, ...known })),
+      ...['c', 'd'].map((id) => ({ ...participant(id), isNewVersion: true as const, ...known })),
     );
   let { table } = settle(undefined, members('a', 'b'));
   const next = (known: Partial<Participant>) =>

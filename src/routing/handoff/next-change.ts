@@ -125,7 +125,7 @@ function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
   );
   if (givers.length === 0) return undefined;
   const { canary = [], stable = [] } = Object.groupBy(able, (place) =>
-    participants[place]?.isCanary ? 'canary' : 'stable',
+    participants[place]?.isNewVersion ? 'canary' : 'stable',
   );
   // Without an old instance that can take them, sessions are better on the new version than lost.
   const move =

@@ -50,18 +50,6 @@ export interface Canary {
 /** By service. */
 export type Canaries = Readonly<Record<string, Canary>>;
 
-export const ROLLOUT_ACTIONS = ['promote', 'promote-all', 'abort', 'drill'] as const;
-
-/** A user's command. It names the stage that the user saw, so it takes effect once, and never on a later release. */
-export interface RolloutRequest {
-  readonly action: (typeof ROLLOUT_ACTIONS)[number];
-  readonly stage: string;
-  /** For `drill`, whose `stage` is random: when it was requested, in ms since the epoch. */
-  readonly at?: number | undefined;
-}
-
-export type RolloutRequests = Readonly<Record<string, RolloutRequest>>;
-
 /** Whether the old version's instances must stay, although they differ from the active spec. */
 export function keepsOldVersion({ phase }: Canary): boolean {
   return phase !== 'promoted' && phase !== 'withdrawn';

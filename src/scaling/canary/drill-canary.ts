@@ -1,6 +1,7 @@
 /** The canary of `drill bad-canary`. It changes no spec and ends by itself, so a killed drill leaves nothing to undo. Pure. */
-import { ALL_USERS, type Canary, type RolloutRequest } from './canary.ts';
+import { ALL_USERS, type Canary } from './canary.ts';
 import type { Verdict } from './verdict.ts';
+import type { RolloutRequest } from '../rollout-request.ts';
 
 /** The percentage of its GET requests that fail. */
 export const DRILL_FAILURES = 5;

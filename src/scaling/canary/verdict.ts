@@ -2,8 +2,9 @@
 import type { RolloutSteps } from '../../app/model.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { counted } from '../../base/format.ts';
-import { ALL_USERS, type Canary, type RolloutRequest } from './canary.ts';
+import { ALL_USERS, type Canary } from './canary.ts';
 import { LEAST_REQUESTS, type Comparison } from './compare.ts';
+import type { RolloutRequest } from '../rollout-request.ts';
 
 /** How long the old version stays after the last step, for the assets of the pages that it has served, in ms. */
 const LAST_ASSETS_MS = 10_000;

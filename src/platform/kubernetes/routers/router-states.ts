@@ -11,7 +11,7 @@ import {
 import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
-import type { CanaryAccess } from '../../platform.ts';
+import type { VersionProbes } from '../../platform.ts';
 import { sendOnce, withDefaultHost } from '../../smoke-request.ts';
 
 /** The request timeout, in ms. */
@@ -26,7 +26,7 @@ export interface RouterStates {
   /** Returns the configuration that one router is using. */
   state(router: Pod): Promise<RouterState | undefined>;
   /** Absent while no router is ready. */
-  readonly canary?: CanaryAccess | undefined;
+  readonly probes?: VersionProbes | undefined;
 }
 
 /**
@@ -53,7 +53,7 @@ export const routerStates: ConnectRouters = (pods, secret) => {
       return counts.length === 0 ? undefined : Math.max(...counts);
     },
     state: (router) => ask(router, '/state', routerState),
-    canary: serving && {
+    probes: serving && {
       counters: async () =>
         (await Promise.all(routers.map((pod) => ask(pod, '/versions', versionCounters)))).filter(
           (one) => one !== undefined,

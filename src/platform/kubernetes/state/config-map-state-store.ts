@@ -14,10 +14,11 @@ import { digest, manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
 import type { AppObject, ConfigMap } from '../observe/kinds.ts';
 import { encodeStateData, stateEntryValue } from './state-encoding.ts';
-import type { Canaries, RolloutRequests } from '../../../scaling/canary/canary.ts';
+import type { Canaries } from '../../../scaling/canary/canary.ts';
 import { rolloutRequestsSchema } from '../../rollout-status.ts';
 import { unlessEmpty } from '../../../app/to-service.ts';
 import type { ReplicaSiteRole } from '../../../release/state.ts';
+import type { RolloutRequests } from '../../../scaling/rollout-request.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;

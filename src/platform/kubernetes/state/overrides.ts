@@ -4,7 +4,7 @@ import { requireService, requireWithinBounds } from '../../../scaling/override-c
 import { restartsOf, scaleOf, type ScaleOverride, rolloutRequestsOf } from './config-map-state-store.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';
-import type { RolloutRequests } from '../../../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../../../scaling/rollout-request.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 

@@ -17,7 +17,7 @@ import type {
   RoutedServer,
   RouterObservation,
 } from '../../observation.ts';
-import { ResolvedAppOutdated, type CanaryAccess } from '../../platform.ts';
+import { ResolvedAppOutdated, type VersionProbes } from '../../platform.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -196,7 +196,7 @@ export class MachineRouter {
     await this.#changes.apply({ kind: 'publish', table });
   }
 
-  canaryAccess({ app, routerPort }: MachineResolvedApp): CanaryAccess {
+  versionProbes({ app, routerPort }: MachineResolvedApp): VersionProbes {
     return {
       counters: () =>
         this.#haproxy.versionCounters().then(
