@@ -53,11 +53,11 @@ interface Instance {
 }
 
 export function servingOf({
-  replica,
+  replicaSite,
   canaries = {},
-}: Pick<ReleaseState<unknown>, 'replica' | 'canaries'>): Serving {
-  if (replica !== undefined)
-    return { idle: { reason: 'this is a replica site', forwardTo: replica.forwardTo }, services: [] };
+}: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries'>): Serving {
+  if (replicaSite !== undefined)
+    return { idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo }, services: [] };
   return { services: Object.entries(canaries).map(([service, canary]) => fromCanary(service, canary)) };
 }
 

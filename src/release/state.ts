@@ -45,7 +45,7 @@ export interface ReleaseState<V> {
   readonly refused?: string | undefined;
   /** The set of migrations whose contract has begun. */
   readonly contracting?: string | undefined;
-  readonly replica?: ReplicaSiteRole | undefined;
+  readonly replicaSite?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries | undefined;
 }
 
@@ -80,8 +80,8 @@ export function isReleaseStep(step: { readonly kind: string }): step is ReleaseS
 
 /** Returns every field of the state, so that the result can be spread over an earlier one. */
 export function releaseStateOf<V>(state: ReleaseState<V>): Required<ReleaseState<V>> {
-  const { active, accepted, refused, contracting, replica, canaries } = state;
-  return { active, accepted, refused, contracting, replica, canaries };
+  const { active, accepted, refused, contracting, replicaSite, canaries } = state;
+  return { active, accepted, refused, contracting, replicaSite, canaries };
 }
 
 export function nextState<V extends Version>(
@@ -92,7 +92,9 @@ export function nextState<V extends Version>(
   const state = releaseStateOf(before);
   switch (step.kind) {
     case 'admit':
-      return step.isRoleOnly === true ? { ...state, replica: step.replica } : admitted(state, step, context);
+      return step.isRoleOnly === true
+        ? { ...state, replicaSite: step.replica }
+        : admitted(state, step, context);
     case 'update-canaries':
       return { ...state, canaries: step.canaries };
     case 'accept':
@@ -119,9 +121,9 @@ function admitted<V extends Version>(
     active: latest,
     refused: undefined,
     contracting: state.contracting === latest.migrationSet ? state.contracting : undefined,
-    replica,
+    replicaSite: replica,
     // A site that is or was a replica has no old version with users.
-    canaries: (replica ?? state.replica) === undefined ? begunCanaries(state, context) : {},
+    canaries: (replica ?? state.replicaSite) === undefined ? begunCanaries(state, context) : {},
   };
 }
 

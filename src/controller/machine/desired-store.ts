@@ -80,7 +80,7 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   async prepare(app: App, restarts = this.#overrides.restarts): Promise<P> {
-    requireSiteKey(app, this.#state.replica);
+    requireSiteKey(app, this.#state.replicaSite);
     return this.#platform.prepare(app, restarts);
   }
 

@@ -289,7 +289,7 @@ export class ClusterPlatform {
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
     const replica = this.#startsEarly() ? undefined : replicaIn(memory);
-    const serving = servingOf({ canaries: this.#input.canaries, replica });
+    const serving = servingOf({ canaries: this.#input.canaries, replicaSite: replica });
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
       serving.idle !== undefined ||

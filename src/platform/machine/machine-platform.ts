@@ -279,7 +279,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     await this.jobs.end(this.#app, hurry);
     await this.#migrations.end();
     await this.#router.stop(hurry);
-    await this.#sessions.release();
+    await this.#sessions.announceShutdown();
     await this.#endInstances(hurry);
     await this.#serviceProxy.stop(hurry);
     await rm(this.#context.state.files, { recursive: true, force: true });

@@ -12,9 +12,11 @@ import type { App, Service } from '../../../app/model.ts';
  */
 const SHAPE = 3;
 
-interface Stored extends Omit<ControllerState, 'active'> {
+interface Stored extends Omit<ControllerState, 'active' | 'replicaSite'> {
   /** The stored name of `active`. */
   readonly inForce?: ControllerState['active'];
+  /** The stored name of `replicaSite`. */
+  readonly replica?: ControllerState['replicaSite'];
   readonly shape?: number;
   /** Up to 0.4.0: the active version's contract. */
   readonly contract?: string;
@@ -27,7 +29,8 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
       if (text === undefined) return { scale: {}, restarts: {} };
       try {
         // Only this program writes the file, and only at this state version, so it is not validated.
-        const { shape, inForce, accepted, contract, ...settings } = JSON.parse(text) as Stored;
+        const { shape, inForce, accepted, contract, replica, ...rest } = JSON.parse(text) as Stored;
+        const settings = { ...rest, ...defined({ replicaSite: replica }) };
         if (shape !== SHAPE || inForce === undefined) return settings;
         const state = { ...settings, active: inForce, ...defined({ accepted }) };
         return state.code === undefined ? withLastGood(state, contract) : state;
@@ -37,8 +40,13 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
         });
       }
     },
-    save: ({ active, ...settings }) =>
-      writeJson(state.settings, { ...settings, inForce: active, shape: SHAPE } satisfies Stored),
+    save: ({ active, replicaSite, ...settings }) =>
+      writeJson(state.settings, {
+        ...settings,
+        inForce: active,
+        replica: replicaSite,
+        shape: SHAPE,
+      } satisfies Stored),
   };
 }
 
