@@ -156,7 +156,8 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
     ...(table === undefined
       ? {}
       : defined({ epoch: table.epoch, lost: recentLoss(history(name), observed.now) })),
-    ...defined({ copies: copiesOf(service, instances, table), rollout: canaryStatus(name, input) }),
+    ...defined({ copies: copiesOf(service, instances, table) }),
+    ...canaryStatus(name, input),
     instances: instancesStatus(instances, service, input),
   };
 }

@@ -1,5 +1,6 @@
 /** The status of a service's canary release, and the requests that steer it. */
 import * as z from 'zod';
+import { STEP_OUTCOMES } from '../scaling/canary/canary.ts';
 import { ROLLOUT_ACTIONS } from '../scaling/rollout-request.ts';
 
 const latency = (name: string): z.ZodExactOptional<z.ZodInt> =>
@@ -32,6 +33,18 @@ export const rolloutStatusSchema = z
   .readonly();
 
 export type RolloutStatus = z.infer<typeof rolloutStatusSchema>;
+
+const verdict = z.object({
+  share: z.int().describe('The percentage of the step.'),
+  since: z.int().describe('When it began, in ms since the epoch.'),
+  outcome: z.enum(STEP_OUTCOMES).describe('passed, unjudged or failed.'),
+  reason: z.string().describe('The figures, or why it was not judged.'),
+});
+
+export const verdictsSchema = z
+  .array(verdict.describe('How one step ended.'))
+  .describe('The steps of its last canary that have ended. They are reported until the next release.')
+  .readonly();
 
 /** The requests of `holdfast rollout`, by service. */
 export const rolloutRequestsSchema = z.record(

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { backupStatusSchema } from '../backup/report.ts';
 import { jobStatusSchema } from './job-status.ts';
 import { comparisonStatusSchema } from '../database/verify/comparison-status.ts';
-import { rolloutStatusSchema } from './rollout-status.ts';
+import { rolloutStatusSchema, verdictsSchema } from './rollout-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);
 const integer = (description: string): z.ZodInt => z.int().describe(description);
@@ -77,6 +77,7 @@ const service = z
     copies: copies.exactOptional(),
     lost: loss.exactOptional(),
     rollout: rolloutStatusSchema.exactOptional(),
+    verdicts: verdictsSchema.exactOptional(),
     instances: list(instance),
   })
   .describe('One service.')

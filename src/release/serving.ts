@@ -12,6 +12,7 @@ import {
   isRolledBack,
   isUnderWay,
   keepsOldVersion,
+  withoutEnded,
   type Canary,
 } from '../scaling/canary/canary.ts';
 import { DRILL_FAILURES } from '../scaling/canary/drill-canary.ts';
@@ -58,7 +59,7 @@ export function servingOf({
 }: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries'>): Serving {
   if (replicaSite !== undefined)
     return { idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo }, services: [] };
-  return { services: Object.entries(canaries).map(([service, canary]) => fromCanary(service, canary)) };
+  return { services: Object.entries(withoutEnded(canaries)).map(([service, canary]) => fromCanary(service, canary)) };
 }
 
 function fromCanary(service: string, canary: Canary): SideBySide {

@@ -165,12 +165,12 @@ const rollout = group('steps, hold, pauseAt, lowTraffic, userHeader', {
   lowTraffic: z
     .enum(['continue', 'wait', 'abort'], { error: 'continue, wait or abort' })
     .default('continue')
-    .describe('What a step does if the new version got too few requests to be judged.'),
+    .describe('What a step does if the new version got too few requests to be judged, and did no worse on them.'),
   userHeader: headerName
     .toLowerCase()
     .optional()
     .describe(
-      'The request header that identifies a user, for a stateless service whose clients keep no cookies.',
+      'The request header that identifies a user, for a stateless service whose clients keep no cookies. Without it, each of their requests may reach either version.',
     ),
 });
 

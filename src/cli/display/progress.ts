@@ -7,6 +7,7 @@ import { duration } from '../../base/format.ts';
 import { readinessOfRelease, type PartReadiness } from '../../client/readiness.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { folded } from '../../controller/problems/problem-text.ts';
+import { describeStep } from '../../scaling/canary/verdict.ts';
 import { LiveDisplay } from './live-display.ts';
 import { painter, type Paint } from './render-status.ts';
 
@@ -26,6 +27,8 @@ export class Progress {
   readonly #printed = new Map<string, Set<string>>();
   /** The last step that was printed of each service's canary. */
   readonly #canarySteps = new Map<string, string>();
+  /** The verdicts that were printed, or belong to an earlier release. */
+  #verdicts: Set<string> | undefined;
   #frame = 0;
   /** How long the migrations must have run for the next reminder, in ms. */
   #remindAfter = FIRST_REMINDER;
@@ -47,6 +50,7 @@ export class Progress {
       else if (!this.#doneAt.has(name)) this.#doneAt.set(name, Date.now());
     }
     this.#remindOfMigrations(status);
+    this.#printVerdicts(status);
     this.#frame++;
     if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
     else {
@@ -70,6 +74,18 @@ export class Progress {
     if (Date.now() - this.#migratingSince < this.#remindAfter) return;
     this.#remindAfter *= 2;
     this.note(`migrations: ${reason}`);
+  }
+
+  #printVerdicts({ services }: AppStatus): void {
+    const isFirst = this.#verdicts === undefined;
+    this.#verdicts ??= new Set();
+    for (const { name, rollout, verdicts = [] } of services)
+      for (const verdict of verdicts) {
+        const key = `${name} ${verdict.share} ${verdict.since}`;
+        const isEarlier = isFirst && (rollout === undefined || rollout.state === 'aborted');
+        if (!isEarlier && !this.#verdicts.has(key)) this.note(`${name}: ${describeStep(verdict)}`);
+        this.#verdicts.add(key);
+      }
   }
 
   /** A canary takes minutes, and a pause would look like a hang in a pipeline's log. */

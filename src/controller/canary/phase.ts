@@ -1,6 +1,6 @@
 /**
  * The canaries phase moves each canary through its steps, on both platforms. The canaries of one release are aborted
- * together, and none gets all users before the others are ready for that.
+ * together, and none gets all users, or loses its old instances, before the others are ready for that.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Service } from '../../app/model.ts';
@@ -14,10 +14,11 @@ import {
   revised,
   versionOf,
   withdrawn,
+  withoutEnded,
   type Canary,
   belongsToRevision,
 } from '../../scaling/canary/canary.ts';
-import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
+import { afterVerdict, verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { asksForDrill, drillCanary, drillVerdict, isAwaited } from '../../scaling/canary/drill-canary.ts';
@@ -36,6 +37,7 @@ export function planCanaries(input: PhaseInput): PhasePlan<ReleaseStep> {
   const judged = judgeCanaries(input);
   const planned = judged.map((one) => ({ ...one, next: nextState(one, input) }));
   const canaries = {
+    ...Object.fromEntries(Object.entries(input.desired.canaries ?? {}).filter(([, { hasEnded }]) => hasEnded)),
     ...Object.fromEntries(
       planned.flatMap(({ service, next }) => (next === undefined ? [] : [[service.name, next] as const])),
     ),
@@ -67,7 +69,7 @@ function begunDrill(input: PhaseInput): Record<string, Canary> {
     input.desired,
     input.observed,
   ];
-  if (active !== latest || active !== accepted || Object.keys(canaries).length > 0) return {};
+  if (active !== latest || active !== accepted || Object.keys(withoutEnded(canaries)).length > 0) return {};
   const drills = latest.app.services.flatMap(({ name, rollout }) => {
     const request = requestFor(name, input);
     if (rollout === undefined || !asksForDrill(request, now)) return [];
@@ -85,24 +87,21 @@ function decide(facts: CanaryFacts, now: number): Verdict {
 export function describeCanary({ service, canary, verdict }: JudgedCanary): string {
   if (isRolledBack(canary) || verdict?.kind === 'abort')
     return `its canary was rolled back: ${(verdict ?? canary).reason}`;
-  if (canary.phase === 'promoted') return 'the new version has all users';
+  if (canary.phase === 'promoted') return `the new version has all users${verdict === undefined ? '' : `: ${verdict.reason}`}`;
   const advice = verdict?.kind === 'pause' ? `. To continue: holdfast rollout promote ${service.name}` : '';
   return `canary at ${canary.share} %${verdict === undefined ? '' : `: ${verdict.reason}`}${advice}`;
 }
 
 export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
   const judged = (input.desired.active?.app.services ?? []).flatMap((service) => {
-    const canary = canaryOf(input.desired.canaries, service.name);
+    const canary = canaryOf(withoutEnded(input.desired.canaries), service.name);
     const facts = canary && factsOf(service, canary, input);
     return canary === undefined
       ? []
       : [{ service, canary, verdict: facts && decide(facts, input.observed.now) }];
   });
   const running = judged.filter(({ verdict }) => verdict !== undefined);
-  const reachesAll = ({ canary, verdict }: JudgedCanary): boolean =>
-    (verdict?.kind === 'advance' ? verdict.to : canary).share === ALL_USERS;
   const failed = running.find(({ verdict }) => verdict?.kind === 'abort');
-  const behind = running.find((one) => !reachesAll(one));
   return judged.map((one) => {
     if (one.verdict === undefined || one.verdict.kind === 'abort') return one;
     if (failed !== undefined)
@@ -113,10 +112,17 @@ export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
           reason: `in ${failed.service.name}, ${failed.verdict?.reason}`,
         },
       };
-    return behind !== undefined && reachesAll(one)
+    const behind = running.find((other) => milestoneOf(other) < milestoneOf(one));
+    return behind !== undefined && one.verdict.kind === 'advance'
       ? { ...one, verdict: { kind: 'wait', reason: `waits for the canary of ${behind.service.name}` } }
       : one;
   });
+}
+
+/** Returns 1 for a canary that has or is about to get all users, and 2 if it has passed that step too. */
+function milestoneOf({ canary, verdict }: JudgedCanary): number {
+  const { phase, share } = verdict?.kind === 'advance' ? verdict.to : canary;
+  return Number(share === ALL_USERS) + Number(phase === 'promoted');
 }
 
 /** Returns undefined for a canary that is not under way, or that is about to start again. */
@@ -207,8 +213,9 @@ function nextState(
     servingIds: ids('canary', isServer),
     ...(canary.hasFailed && { rejectedIds: rejectedIds(name, canary, input) }),
   };
-  if (verdict !== undefined) return following(next, verdict, now);
-  return isOver(next, revision, input) && !isAwaited(next, requestFor(name, input), now) ? undefined : next;
+  if (verdict !== undefined) return afterVerdict(next, verdict, now);
+  if (!isOver(next, revision, input) || isAwaited(next, requestFor(name, input), now)) return next;
+  return next.phase === 'promoted' && next.revision === revision ? { ...next, hasEnded: true } : undefined;
 }
 
 /** These include the draining instances, whose users would otherwise stay. */
@@ -217,20 +224,6 @@ function rejectedIds(name: string, canary: Canary, { observed }: PhaseInput): st
     .filter((one) => one.service === name && one.state !== 'dead' && versionOf(canary, one) === 'canary')
     .map(({ id }) => id)
     .toSorted();
-}
-
-function following(canary: Canary, verdict: Verdict, now: number): Canary {
-  if (verdict.kind === 'advance') return { ...canary, ...verdict.to, since: now };
-  if (verdict.kind !== 'abort') return canary;
-  return {
-    ...canary,
-    phase: canary.isDrill ? 'withdrawn' : 'aborted',
-    share: 0,
-    since: now,
-    reason: verdict.reason,
-    // A drill's instances work, so their users keep their sessions.
-    ...(verdict.hasFailed && !canary.isDrill && { hasFailed: true }),
-  };
 }
 
 /** A changed secret changes the revision without a release. */

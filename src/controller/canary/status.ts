@@ -1,15 +1,22 @@
 /** Reports a service's canary in the status. Pure. */
+import { defined } from '../../base/defined.ts';
 import { percentile, total } from '../../base/latency-buckets.ts';
 import type { RolloutStatus } from '../../platform/rollout-status.ts';
+import type { ServiceStatus } from '../../platform/status.ts';
 import { PREVIEW_HEADER } from '../../routing/router/config/canary-lines.ts';
-import { isRolledBack, isUnderWay } from '../../scaling/canary/canary.ts';
-import type { VersionTraffic } from '../../scaling/canary/compare.ts';
+import { canaryOf, isRolledBack, isUnderWay } from '../../scaling/canary/canary.ts';
+import type { VersionTraffic } from '../../scaling/canary/traffic.ts';
 import { stageOf } from '../../scaling/canary/verdict.ts';
 import { previewTokens } from './watch.ts';
 import type { PhaseInput } from '../phase.ts';
 import { describeCanary, judgeCanaries, type JudgedCanary } from './phase.ts';
 
-export function canaryStatus(name: string, input: PhaseInput): RolloutStatus | undefined {
+/** The verdicts outlast the canary, so that a command that follows it cannot miss the last one. */
+export function canaryStatus(name: string, input: PhaseInput): Pick<ServiceStatus, 'rollout' | 'verdicts'> {
+  return defined({ rollout: rolloutOf(name, input), verdicts: canaryOf(input.desired.canaries, name)?.verdicts });
+}
+
+function rolloutOf(name: string, input: PhaseInput): RolloutStatus | undefined {
   const judged = judgeCanaries(input).find(({ service }) => service.name === name);
   if (judged === undefined) return undefined;
   const { canary, service } = judged;

@@ -3,25 +3,19 @@
  * is only kept in memory, so a new controller watches the current step again instead of passing it unseen.
  */
 import type { SmokeRequest } from '../../app/model.ts';
-import { growthOf, total } from '../../base/latency-buckets.ts';
 import type { VersionProbes } from '../../platform/platform.ts';
 import { PREVIEW_HEADER } from '../../routing/router/config/canary-lines.ts';
 import type { VersionCounters } from '../../routing/router/router-state.ts';
-import { canaryOf, isUnderWay, type Canaries, type Canary } from '../../scaling/canary/canary.ts';
-import {
-  combined,
-  compareVersions,
-  SAMPLE_MS,
-  type TrafficSample,
-  type VersionTraffic,
-} from '../../scaling/canary/compare.ts';
+import { canaryOf, isUnderWay, withoutEnded, type Canaries } from '../../scaling/canary/canary.ts';
+import { compareVersions, SAMPLE_MS } from '../../scaling/canary/compare.ts';
+import { combined, withSample, type TrafficSample } from '../../scaling/canary/traffic.ts';
+import { trafficBetween } from './counted-traffic.ts';
 import { stageOf, type CanaryEvidence, type CanaryFacts } from '../../scaling/canary/verdict.ts';
 import type { PhaseInput } from '../phase.ts';
 import { factsOf, instancesOf } from './phase.ts';
 import { hasDatabase } from '../progress.ts';
 import { listeningServices } from '../../app/listening-services.ts';
 
-const MOST_SAMPLES = 300;
 /** A longer time between two samples is a jump of the clock or a pause of the controller. */
 const LONGEST_GAP_MS = 5 * SAMPLE_MS;
 /** The attempts span more than a failover that the controller has not noticed yet. */
@@ -37,7 +31,6 @@ export function previewTokens(canaries: Canaries = {}): string {
 
 export class CanaryWatch {
   #stages = new Map<string, StageWatch>();
-  #counters: readonly VersionCounters[] = [];
   #sampledAt = -Infinity;
 
   async observe(
@@ -56,8 +49,8 @@ export class CanaryWatch {
     // A timer of the same interval may fire a moment early.
     const access = watched.length > 0 && elapsed >= 0.9 * SAMPLE_MS ? connect() : undefined;
     if (access !== undefined) {
-      const readings = { before: this.#counters, after: await access.counters() };
-      [this.#counters, this.#sampledAt] = [readings.after, input.observed.now];
+      const readings = await access.counters();
+      this.#sampledAt = input.observed.now;
       const isUp =
         !awaitsOthers(input) && watched.every(({ facts }) => facts.isRouted && facts.unready === undefined);
       for (const { facts, watch } of watched) {
@@ -76,7 +69,7 @@ function awaitsOthers(input: PhaseInput): boolean {
   if (active === undefined || active.app.smoke.length === 0) return false;
   return listeningServices(active.app).some(({ name }) => {
     const own = observed.instances.filter(({ service }) => service === name);
-    if (canaryOf(canaries, name) !== undefined || own.some(({ failed }) => failed)) return false;
+    if (canaryOf(withoutEnded(canaries), name) !== undefined || own.some(({ failed }) => failed)) return false;
     const ready = own.filter(({ state }) => state === 'ready');
     return ready.length === 0 || ready.some(({ template }) => template !== active.templates[name]);
   });
@@ -90,8 +83,6 @@ function smokeRequests({ desired }: PhaseInput): SmokeRequest[] {
   }));
 }
 
-type Readings = Readonly<Record<'before' | 'after', readonly VersionCounters[]>>;
-
 /** Watches one phase or step of one canary. */
 class StageWatch {
   readonly service: string;
@@ -99,12 +90,14 @@ class StageWatch {
     watchedFor: 0,
     downFor: { stable: 0, canary: 0 },
     crashes: { stable: 0, canary: 0 },
-    comparison: compareVersions([]),
+    comparison: compareVersions([], 0, { share: 0 }),
     smoke: { state: 'pending' },
   };
   #samples: readonly TrafficSample[] = [];
-  /** Little traffic is gathered until both versions have a request. */
-  #gathered = combined([]);
+  /** The time since the watch began, in ms. */
+  #clock = 0;
+  /** The last counters of each HAProxy worker. */
+  readonly #readings = new Map<string, VersionCounters>();
   /** The run ids at the last sample, by instance. */
   #runs: ReadonlyMap<string, string> | undefined;
   #smoke = { isRunning: false, passed: 0, failures: 0 };
@@ -113,7 +106,10 @@ class StageWatch {
     this.service = service;
   }
 
-  sample({ canary, isRouted }: CanaryFacts, input: PhaseInput, readings: Readings, elapsed: number): void {
+  sample(facts: CanaryFacts, input: PhaseInput, readings: readonly VersionCounters[], elapsed: number): void {
+    const { canary, isRouted } = facts;
+    this.#clock += elapsed;
+    const hasCounters = this.#count(facts, readings, !hasDatabase(input));
     const runs = this.#runs;
     const { instances } = input.observed;
     this.#runs = hasDatabase(input)
@@ -126,16 +122,9 @@ class StageWatch {
       canary: instancesOf(this.service, canary, 'canary', input),
     };
     const isUp = eachVersion((version) => own[version].some(({ state }) => state === 'ready'));
-    const traffic = trafficBetween(readings, this.service, canary);
-    this.#gathered = combined([this.#gathered, ...traffic]);
-    if (this.#gathered.stable.requests > 0 && this.#gathered.canary.requests > 0)
-      [this.#samples, this.#gathered] = [
-        [...this.#samples, this.#gathered].slice(-MOST_SAMPLES),
-        combined([]),
-      ];
     this.evidence = {
       ...this.evidence,
-      watchedFor: watchedFor + (isRouted && traffic.length > 0 ? elapsed : 0),
+      watchedFor: watchedFor + (isRouted && hasCounters ? elapsed : 0),
       downFor: eachVersion((version) =>
         !isUp[version] && isUp.stable !== isUp.canary ? downFor[version] + elapsed : 0,
       ),
@@ -144,8 +133,26 @@ class StageWatch {
           crashes[version] +
           own[version].filter(({ id, incarnation }) => (runs.get(id) ?? incarnation) !== incarnation).length,
       ),
-      comparison: compareVersions(this.#samples),
+      comparison: compareVersions(this.#samples, this.#clock, canary),
     };
+  }
+
+  /**
+   * Each step begins with a reload, so a worker that follows it has counted nothing else, and is read from zero. That includes
+   * the step's first seconds, and what an earlier controller has seen.
+   * @returns whether any worker was read
+   */
+  #count({ canary, isRouted }: CanaryFacts, readings: readonly VersionCounters[], isOutage: boolean): boolean {
+    const parts = readings
+      .filter(({ worker }) => isRouted || this.#readings.has(worker))
+      .map((now) => {
+        const last = this.#readings.get(now.worker);
+        this.#readings.set(now.worker, now);
+        return eachVersion((version) => trafficBetween(last, now, { service: this.service, version, ids: canary[`${version}Ids`] }));
+      });
+    const traffic = eachVersion((version) => combined(parts.map((part) => part[version])));
+    this.#samples = withSample(this.#samples, { ...traffic, at: this.#clock, isOutage });
+    return parts.length > 0;
   }
 
   /** Continues with the request that failed last, because the earlier ones may not be safe to repeat. */
@@ -171,27 +178,4 @@ class StageWatch {
 
 function eachVersion<Value>(of: (version: 'stable' | 'canary') => Value): Record<'stable' | 'canary', Value> {
   return { stable: of('stable'), canary: of('canary') };
-}
-
-/** Returns one sample for each HAProxy worker that is in both readings. */
-function trafficBetween({ before, after }: Readings, service: string, canary: Canary): TrafficSample[] {
-  return after.flatMap((now) => {
-    const last = before.find(({ worker }) => worker === now.worker);
-    if (last === undefined) return [];
-    return eachVersion((version): VersionTraffic => {
-      const servers = canary[`${version}Ids`].map((id) => `${service}:${id}`);
-      const growth = (figure: 'requests' | 'errors'): number =>
-        total(
-          servers.map((name) =>
-            Math.max(0, (now.servers[name]?.[figure] ?? 0) - (last.servers[name]?.[figure] ?? 0)),
-          ),
-        );
-      const key = `${service}:${version}`;
-      return {
-        requests: growth('requests'),
-        errors: growth('errors'),
-        latency: growthOf(last.latency[key] ?? [], now.latency[key] ?? []),
-      };
-    });
-  });
 }

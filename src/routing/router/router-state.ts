@@ -45,13 +45,23 @@ export const instanceState = z.object({
 
 export const pinState = z.object({ instance: z.string().nullable() });
 
+/** Identified clients are hashed into this many groups. One more follows, for the requests that are divided at random. */
+export const CLIENT_GROUPS = 16;
+
+/** A router of 0.4.0 omits the optional fields. */
 export const versionCounters = z.object({
   /** Identifies the worker process. Each one counts from zero. */
   worker: z.string(),
   /** By `SERVICE:INSTANCE`. */
-  servers: z.record(z.string(), z.object({ requests: z.int(), errors: z.int() })),
+  servers: z.record(z.string(), z.object({
+requests: z.int(), errors: z.int(),
+/** The requests without a final status so far, which includes those that were upgraded. */
+unanswered: z.int().optional(),
+abandoned: z.int().optional() })),
   /** Histograms by `SERVICE:stable` and `SERVICE:canary`. */
   latency: z.record(z.string(), z.array(z.int())),
+  /** The responses of each client group, by `SERVICE:VERSION:OUTCOME`. */
+  outcomes: z.record(z.string(), z.array(z.int())).optional(),
 });
 
 export type VersionCounters = z.infer<typeof versionCounters>;

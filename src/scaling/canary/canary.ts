@@ -9,8 +9,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { canSplitUsers } from '../../app/listening-services.ts';
 import type { App, Service } from '../../app/model.ts';
+import type { Baseline } from './traffic.ts';
 
 export const ALL_USERS = 100;
+
+export const STEP_OUTCOMES = ['passed', 'unjudged', 'failed'] as const;
+
+/** How one step ended. */
+export interface StepVerdict {
+  readonly share: number;
+  /** When the step began, in ms since the epoch. */
+  readonly since: number;
+  readonly outcome: (typeof STEP_OUTCOMES)[number];
+  readonly reason: string;
+}
 
 export interface Canary {
   /**
@@ -45,6 +57,11 @@ export interface Canary {
   readonly hasFailed?: true;
   /** The instances of such a version that still exist. */
   readonly rejectedIds?: readonly string[];
+  /** The steps that have ended, and the old version's traffic during them. */
+  readonly verdicts?: readonly StepVerdict[];
+  readonly baseline?: Baseline;
+  /** It was promoted and is over. It stays only for its verdicts, until another version becomes active. */
+  readonly hasEnded?: true;
 }
 
 /** By service. */
@@ -78,10 +95,12 @@ export function versionOf(
 
 /** Starts again from the first step with another revision. */
 export function restarted(canary: Canary, revision: string, now: number): Canary {
-  const { reason: _, isDrill: __, hasFailed: ___, ...kept } = canary;
+  const { from, stableIds, token } = canary;
   const discarded = [...new Set([...canary.discarded, canary.revision])].filter((one) => one !== revision);
   return {
-    ...kept,
+    from,
+    stableIds,
+    token,
     phase: 'preparing',
     share: 0,
     since: now,
@@ -122,7 +141,7 @@ export interface Release {
 /** Returns the canaries to store together with a new active version. */
 export function canariesAfter(canaries: Canaries, release: Release): Canaries {
   const entries = release.next.app.services.flatMap((service) => {
-    const known = canaryOf(canaries, service.name);
+    const known = canaryOf(withoutEnded(canaries), service.name);
     const next =
       known !== undefined && keepsOldVersion(known)
         ? continued(known, service, release)
@@ -141,6 +160,10 @@ export function canariesAfter(canaries: Canaries, release: Release): Canaries {
 /** A service may have the name of a property of every object, such as `constructor`. */
 export function canaryOf(canaries: Canaries | undefined, service: string): Canary | undefined {
   return canaries !== undefined && Object.hasOwn(canaries, service) ? canaries[service] : undefined;
+}
+
+export function withoutEnded(canaries: Canaries = {}): Canaries {
+  return Object.fromEntries(Object.entries(canaries).filter(([, { hasEnded }]) => !hasEnded));
 }
 
 function continued(

@@ -1,102 +1,90 @@
-/** Simulated releases at 200 requests a second, with failovers, bursts and warm-ups among them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { anyScenario, simulateRelease, type Outcome, type Scenario } from '../../../test/canary/simulated-release.ts';
 import { inSoak } from '../../../test/support/soak.ts';
-import { LATENCY_BOUNDS } from '../../base/latency-buckets.ts';
-import { seededRandom } from '../../base/seeded-random.ts';
-import { combined, compareVersions, SAMPLE_MS, type TrafficSample, type VersionTraffic } from './compare.ts';
+import { compareVersions, SAMPLE_MS, type Comparison } from './compare.ts';
+import { NO_TRAFFIC, type VersionTraffic } from './traffic.ts';
 
-const RELEASES = inSoak(1_000, 60);
-const SEEDS = Array.from({ length: RELEASES }, (_, at) => at + 1);
+const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => (FIRST_SEED - 1) * 1_000 + at + 1);
+const HOLD = inSoak(120_000, 30_000);
 
-interface Flaw {
-  readonly errors?: number;
-  readonly slowdown?: number;
-  readonly isCalm?: boolean;
-}
-
-/** Returns two minutes of one step. After a failover, each version takes up to 6 s of its own to reconnect. */
-function step(
-  seed: number,
-  share: number,
-  { errors = 0, slowdown = 1, isCalm = false }: Flaw,
-): TrafficSample[] {
-  const random = seededRandom(seed * 100 + share);
-  const [usual, median] = [random() < 0.5 ? 0 : 0.005 * random(), 20 + 100 * random()];
-  const incident = (longest: number) => ({
-    from: isCalm ? Infinity : 240 * random(),
-    length: 2 + longest * random(),
-  });
-  const [failover, burst, writes] = [incident(20), incident(30), 0.1 + 0.9 * random()];
-  const lag = { stable: 6 * random(), canary: 6 * random() };
-  const traffic = (version: 'stable' | 'canary', second: number): VersionTraffic => {
-    const during = ({ from, length }: typeof burst, more = 0): boolean =>
-      second >= from && second < from + length + more;
-    const own =
-      version === 'canary'
-        ? { share, errors, slowdown: slowdown * (second < 6 ? 5 : 1) }
-        : { share: 100 - share, errors: 0, slowdown: 1 };
-    const [load, overload] = during(burst) ? [4, 0.03] : [1, 0];
-    const rate = usual + own.errors + overload + (during(failover, lag[version]) ? writes : 0);
-    const seen = {
-      requests: Math.round(4 * own.share * load * (0.5 + random())),
-      errors: 0,
-      latency: LATENCY_BOUNDS.map(() => 0),
-    };
-    for (let left = seen.requests; left > 0; left -= 1) {
-      const ms = median * load * own.slowdown * Math.exp(random() + random() + random() - 1.5);
-      const bucket = LATENCY_BOUNDS.findIndex((bound) => ms < bound);
-      seen.latency[bucket] = (seen.latency[bucket] ?? 0) + 1;
-      seen.errors += Number(random() < rate);
-    }
-    return seen;
-  };
-  return Array.from({ length: 60 }, (_, at) => ({
-    stable: traffic('stable', 2 * at),
-    canary: traffic('canary', 2 * at),
-  }));
-}
-
-const isWorse = (samples: TrafficSample[]): boolean => compareVersions(samples).worse !== undefined;
-
-/** Judges after every sample, as the controller does. */
-function secondsUntilAbort(samples: TrafficSample[], judge = isWorse): number {
-  const at = samples.findIndex((_, index) => judge(samples.slice(0, index + 1)));
-  return at === -1 ? Infinity : ((at + 1) * SAMPLE_MS) / 1_000;
-}
-
-test('at most one in 1,000 good releases is rolled back, where a plain threshold rolls back many', (t) => {
-  const rolledBack = (judge: typeof isWorse): number[] =>
-    SEEDS.filter((seed) =>
-      [10, 50].some((share) => secondsUntilAbort(step(seed, share, {}), judge) < Infinity),
-    );
-  const plain = rolledBack((samples) => {
-    const { stable, canary } = combined(samples);
-    return canary.requests >= 100 && canary.errors / canary.requests > stable.errors / stable.requests + 0.01;
-  });
-  const seeds = rolledBack(isWorse);
-  t.diagnostic(`${seeds.length} of ${RELEASES}, and ${plain.length} with a threshold`);
-  assert.ok(seeds.length <= RELEASES / 1_000, `seeds ${seeds.join()}`);
-  assert.ok(plain.length > RELEASES / 20);
+test('of 1,000 good releases at most one is rolled back, where a plain threshold rolls back many', (t) => {
+  const results = seeds(1_000).map((seed) => ({ seed, ...simulateRelease(seed, anyScenario(seed, HOLD)) }));
+  const failed = results.filter(({ canary }) => canary.phase !== 'promoted');
+  const plain = results.filter(({ failsThreshold }) => failsThreshold);
+  t.diagnostic(`${failed.length} did not get all users, and ${plain.length} with a threshold`);
+  assert.ok(failed.length <= 1, failed.map(({ seed, canary }) => `${seed}: ${canary.reason}`).join('\n'));
+  assert.ok(plain.length > 50);
 });
 
-for (const [name, flaw] of Object.entries({
-  'fails 5 % of its requests': { errors: 0.05 },
-  'is five times slower': { slowdown: 5 },
+const BUSY = { perSecond: 40, users: 200, anonymous: 0.3, hold: HOLD, hasIncidents: false };
+const always = (outcome: Outcome) => (): Outcome => outcome;
+const some = (part: number, outcome: Outcome): NonNullable<Scenario['flaw']> => ({ chance }) => (chance < part ? outcome : undefined);
+const atLast = (outcome: Outcome): NonNullable<Scenario['flaw']> => ({ share }) => (share === 100 ? outcome : undefined);
+
+// The routers count gRPC's failures as errors, which test/routing/canary.test.ts shows.
+for (const [name, scenario] of Object.entries<Partial<Scenario>>({
+  'fails 5 % of its requests': { perSecond: 200, users: 2_000, flaw: some(0.05, 'error') },
+  'fails a third of its gRPC calls': { anonymous: 1, flaw: some(0.33, 'error') },
+  'fails only clients without cookies': { flaw: ({ isAnonymous }) => (isAnonymous ? 'error' : undefined) },
+  'fails its only three requests': { perSecond: 0.5, flaw: always('error'), victims: 3, hold: 600_000 },
+  'answers nothing': { flaw: always('hang') },
+  'leaves a third of its requests unanswered': { flaw: some(0.33, 'hang') },
+  'loses its clients before it responds': { flaw: always('abandoned') },
+  'is slow': { flaw: always('slow') },
+  'responds to browsers with 404': { anonymous: 0, flaw: always('rejected') },
+  'responds to clients without cookies with 404': { anonymous: 1, flaw: always('rejected') },
+  'redirects everybody': { flaw: always('redirected') },
+  'fails only with all users': { flaw: atLast('error') },
+  'hangs only with all users': { flaw: atLast('hang') },
+  'responds with 404 only with all users': { anonymous: 1, flaw: atLast('rejected') },
 }))
   test(`a version that ${name} is rolled back within a minute`, (t) => {
-    const times = SEEDS.map((seed) => secondsUntilAbort(step(seed, 10, { ...flaw, isCalm: true }))).toSorted(
-      (a, b) => a - b,
-    );
-    t.diagnostic(`median ${times[RELEASES / 2]} s, longest ${times.at(-1)} s`);
-    assert.deepEqual(
-      times.filter((seconds) => seconds > 60),
-      [],
-    );
+    const times = seeds(inSoak(1_000, 10)).map((seed) => {
+      const { canary, endedAt, flawAt } = simulateRelease(seed, { ...BUSY, ...scenario });
+      return canary.hasFailed ? endedAt - flawAt : Infinity;
+    }).toSorted((a, b) => a - b);
+    t.diagnostic(`median ${times[times.length / 2]} s, longest ${times.at(-1)} s`);
+    assert.deepEqual(times.filter((seconds) => seconds > 60), []);
   });
 
-test('a short step does not end while the new version looks worse', () => {
-  const { worse, isInDoubt } = compareVersions(step(1, 10, { errors: 1, isCalm: true }).slice(0, 2));
-  assert.deepEqual([worse, isInDoubt], [undefined, true]);
-  assert.equal(compareVersions(step(1, 10, { isCalm: true })).isInDoubt, false);
+test('an application without any traffic gets its release, and no step is said to have passed', () => {
+  const { canary } = simulateRelease(1, { ...BUSY, perSecond: 0 });
+  assert.deepEqual([canary.phase, canary.verdicts?.map(({ outcome }) => outcome)], ['promoted', ['unjudged', 'unjudged', 'unjudged']]);
+});
+
+/** Compares samples in which the old version has ten good requests each, after `silence` ms more. */
+function compared(traffic: readonly Partial<VersionTraffic>[], silence = 0, old: Partial<VersionTraffic> = {}): Comparison {
+  const samples = traffic.map((canary, at) => ({
+    at: (at + 1) * SAMPLE_MS,
+    stable: { ...NO_TRAFFIC, requests: 10, served: [10], ...old },
+    canary: { ...NO_TRAFFIC, ...canary },
+  }));
+  return compareVersions(samples, samples.length * SAMPLE_MS + silence, { share: 50 });
+}
+
+const finding = ({ worse, doubt }: Comparison): string => (worse ? 'worse' : doubt ? 'doubt' : 'fine');
+
+test('a version that did worse on a few requests stays in doubt, but one stray error is forgiven', () => {
+  for (const [errors, requests, expected] of [
+    [1, 1, 'doubt'],
+    [2, 6, 'doubt'],
+    [6, 60, 'doubt'],
+    [1, 10, 'fine'],
+  ] as const)
+    assert.equal(finding(compared([{ requests, errors }], 600_000)), expected, `${errors} of ${requests}`);
+  assert.equal(finding(compared([{ requests: 3, rejected: [3] }], 600_000)), 'doubt');
+});
+
+test('a request that hangs is a failure, unless it is answered after all or the old version has long polls too', () => {
+  const waiting = { requests: 5, unanswered: 5 };
+  assert.equal(finding(compared([waiting], 60_000)), 'worse');
+  assert.equal(finding(compared([waiting, { unanswered: -5 }], 60_000)), 'fine');
+  assert.equal(finding(compared([waiting], 60_000, { unanswered: 10 })), 'fine');
+});
+
+test('a version that stops answering is rolled back, although its waiting clients send nothing more', () => {
+  const good = Array.from({ length: 20 }, () => ({ requests: 50 }));
+  assert.equal(finding(compared([...good, { requests: 30, unanswered: 20 }], 60_000)), 'worse');
 });

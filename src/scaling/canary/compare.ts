@@ -1,137 +1,202 @@
 /**
- * Judges whether a new version is worse than the old one, from samples that were taken of both at the same time. Pure.
+ * Judges whether a new version is worse than the old one. Pure.
  * docs/internals/decisions/0072-canaries-by-user.md gives the reasons for the method.
  */
-import { LATENCY_BOUNDS, percentile, sumOf, total, type Histogram } from '../../base/latency-buckets.ts';
+import { total } from '../../base/latency-buckets.ts';
+import { ALL_USERS, type Canary } from './canary.ts';
+import { describeFailures, FAILURES, symptomsOf, type Count, type Symptom } from './symptoms.ts';
+import { combined, NO_TRAFFIC, withHangs, withoutOutages, type Baseline, type TrafficSample, type VersionTraffic } from './traffic.ts';
 
 /** The time between two samples, in ms. */
 export const SAMPLE_MS = 2_000;
-/** A version is judged only after this many requests. */
+/** A version passes only after this many requests. */
 export const LEAST_REQUESTS = 100;
-/** A warm-up, or a slower recovery from an outage, is forgiven for this many consecutive samples. */
-const INCIDENT = 5;
+/**
+ * The new version's worst time of this many ms is forgiven. Beside the old version that is a warm-up or a late reconnect.
+ * Without it, it is a whole outage or burst, which would have hit the old version too.
+ */
+const INCIDENT_MS = { beside: 10_000, alone: 40_000 } as const;
+/** The latest traffic decides whether a step may end, and a version that turns bad late must not hide behind its good minutes. */
+const LATEST_MS = { doubt: 20_000, proof: 60_000 } as const;
 /** The chance of so large a difference between equal versions is at most e to the minus this. */
 const EVIDENCE = { proof: 12, suspicion: 3 } as const;
-/** The share of the new version's requests by which it must be worse. */
-const MARGIN = { errors: 0.01, slow: 0.1 } as const;
-/** A response is slow if it takes twice the old version's p95, and at least this many ms more. */
-const NOTICEABLE_MS = 50;
-/** A sample is part of an outage if the old version's error rate is this far above its median. */
-const OUTAGE = 0.05;
+/** Fewer bad responses than this are no pattern. */
+const LEAST_BAD = 3;
+/** This many requests show what is usual for a version. */
+const USUAL_REQUESTS = 20;
+const BUSY_PER_SECOND = 5;
 
-export interface VersionTraffic {
-  readonly requests: number;
-  readonly errors: number;
-  readonly latency: Histogram;
-}
-
-export interface TrafficSample {
+export interface Comparison {
   readonly stable: VersionTraffic;
   readonly canary: VersionTraffic;
-}
-
-export interface Comparison extends TrafficSample {
+  /** The baseline for the next step. */
+  readonly baseline: Baseline;
+  /** The failures of both versions, in words. */
+  readonly figures: string;
   /** Why the new version is worse, with the figures. */
   readonly worse: string | undefined;
-  /** Whether the latest samples look worse, or show an outage, so that the step must not end yet. */
-  readonly isInDoubt: boolean;
+  /** Why it may be, so that the step must not end yet. */
+  readonly doubt: string | undefined;
 }
 
-export function combined(samples: readonly TrafficSample[]): TrafficSample {
-  const sum = (parts: readonly VersionTraffic[]): VersionTraffic => ({
-    requests: total(parts.map(({ requests }) => requests)),
-    errors: total(parts.map(({ errors }) => errors)),
-    latency: sumOf(parts.map(({ latency }) => latency)),
-  });
-  return {
-    stable: sum(samples.map(({ stable }) => stable)),
-    canary: sum(samples.map(({ canary }) => canary)),
-  };
+type Finding = 'proof' | 'suspicion';
+
+/** One symptom in one sample. `old` is the old version's count at the same time. */
+interface Row extends Count {
+  readonly at: number;
+  readonly old: Count;
 }
 
-/** @param all oldest first, each with requests to both versions */
-export function compareVersions(all: readonly TrafficSample[]): Comparison {
-  const samples = withoutOutages(all);
-  const { stable, canary } = combined(samples);
-  const p95 = percentile(stable.latency, 95);
-  const fastBuckets =
-    1 + LATENCY_BOUNDS.filter((bound) => bound < Math.max(2 * p95, p95 + NOTICEABLE_MS)).length;
-  const errors = samples.map((sample) => stratum(sample, (one) => [one.errors, one.requests]));
-  const slow = samples.map((sample) =>
-    stratum(sample, ({ latency }) => [total(latency.slice(fastBuckets)), total(latency)]),
-  );
-  const tests = [
-    {
-      strata: errors,
-      margin: MARGIN.errors,
-      reason: `the new version failed ${failures(canary)}, and the old one ${failures(stable)}`,
-    },
-    {
-      strata: slow,
-      margin: MARGIN.slow,
-      reason: `the new version's p95 latency is ${Math.round(percentile(canary.latency, 95))} ms, and the old one's ${Math.round(p95)} ms`,
-    },
-  ];
-  // A version that turns bad late must not hide behind its good minutes.
-  const isProved = ({ strata, margin }: (typeof tests)[number]): boolean =>
-    [strata, strata.slice(-6 * INCIDENT)].some(
-      (part) => evidence(withoutWorstIncident(part), margin) > EVIDENCE.proof,
-    );
+/**
+ * @param all the samples of one step, oldest first
+ * @param now on the clock of the samples
+ */
+export function compareVersions(
+  all: readonly TrafficSample[],
+  now: number,
+  { share, baseline: earlier }: Pick<Canary, 'share' | 'baseline'>,
+): Comparison {
+  const settled = withHangs(all, now);
+  const samples = withoutOutages(settled);
+  const [stable, canary] = [combined(samples.map((one) => one.stable)), combined(samples.map((one) => one.canary))];
+  const old = combined([earlier?.traffic ?? NO_TRAFFIC, stable]);
+  // In the last step the old version only gets assets and old sessions, which are not comparable.
+  const isAlone = share === ALL_USERS;
+  const hasCollapsed =
+    isAlone && servedPerSecond(samples, now, LATEST_MS.doubt) < collapsedRate(earlier?.servedPerSecond);
+  const findings = symptomsOf({ old, canary, isAlone, hasCollapsed }).map((symptom) => ({
+    symptom,
+    finding: findingOf(symptom, rowsOf(symptom, samples, isAlone), symptom.old(old)),
+  }));
+  const found = (kind: Finding): string | undefined =>
+    findings.find(({ finding }) => finding === kind)?.symptom.describe();
+  const figures = describeFailures(canary, old);
   return {
     stable,
     canary,
-    worse: tests.find(isProved)?.reason,
-    isInDoubt:
-      samples.at(-1) !== all.at(-1) ||
-      tests.some(({ strata, margin }) => evidence(strata.slice(-2 * INCIDENT), margin) > EVIDENCE.suspicion),
+    baseline: { traffic: old, servedPerSecond: servedPerSecond(samples, now, LATEST_MS.proof) },
+    figures,
+    worse: hasStopped(all, samples, now, old) ? figures : found('proof'),
+    doubt: didWorseOnFew(canary, old) ? figures : (found('suspicion') ?? outageIn(settled, samples, now)),
   };
 }
 
-function failures({ errors, requests }: VersionTraffic): string {
-  return `${errors} of ${requests} requests (${((100 * errors) / requests).toFixed(1)} %)`;
+function servedPerSecond(samples: readonly TrafficSample[], now: number, ms: number): number {
+  const served = samples.map(({ at, stable, canary }) => (now - at < ms ? total(stable.served) + total(canary.served) : 0));
+  return (1_000 * total(served)) / Math.max(SAMPLE_MS, Math.min(now, ms));
 }
 
-/** Drops the samples of an outage and those beside them, where it matters which instance noticed first. */
-function withoutOutages(samples: readonly TrafficSample[]): TrafficSample[] {
-  const rates = samples.map(({ stable }) => stable.errors / stable.requests);
-  const usual = rates.toSorted((a, b) => a - b)[Math.floor((rates.length - 1) / 2)] ?? 0;
-  const isOutage = samples.map(({ stable: { errors, requests } }) => {
-    const expected = usual * requests;
-    return errors - expected > Math.max(OUTAGE * requests, 3 * Math.sqrt(expected + 1));
-  });
-  return samples.filter((_, at) => !isOutage.slice(Math.max(0, at - 2), at + 2).includes(true));
+/** Below this rate a service has lost its successful responses. A quiet one has such pauses anyway. */
+function collapsedRate(usual = 0): number {
+  return usual < BUSY_PER_SECOND ? 0 : usual / 10;
 }
 
-/** The bad responses of one sample: all of them, the new version's, and its part of them if the versions were equal. */
-interface Stratum {
-  readonly bad: number;
-  readonly observed: number;
-  readonly expected: number;
-  /** The Mantel-Haenszel weight, by which the excess becomes a difference of rates. */
-  readonly weight: number;
+function rateOf({ bad, of }: Count): number {
+  return bad / Math.max(1, of);
 }
 
-function stratum(
-  { stable, canary }: TrafficSample,
-  count: (one: VersionTraffic) => readonly [bad: number, of: number],
-): Stratum {
-  const [[oldBad, oldAll], [observed, newAll]] = [count(stable), count(canary)];
-  const part = newAll / Math.max(1, oldAll + newAll);
-  return { bad: oldBad + observed, observed, expected: (oldBad + observed) * part, weight: oldAll * part };
+/** Statistics can prove nothing about a few requests, so failing one more than its due is enough, or a fifth more of them. */
+function didWorseOnFew(canary: VersionTraffic, old: VersionTraffic): boolean {
+  const [{ bad, of }, usual] = [FAILURES.canary(canary), rateOf(FAILURES.old(old))];
+  return of < LEAST_REQUESTS && bad > Math.min(1 + of * (usual + 0.05), of * (usual + 0.2));
 }
 
-function withoutWorstIncident(strata: readonly Stratum[]): Stratum[] {
-  const excess = strata.map((_, at) =>
-    total(strata.slice(at, at + INCIDENT).map(({ observed, expected }) => observed - expected)),
+/** Whether the new version has only failed for longer than an incident. Clients that wait for it send no further evidence. */
+function hasStopped(
+  all: readonly TrafficSample[],
+  samples: readonly TrafficSample[],
+  now: number,
+  old: VersionTraffic,
+): boolean {
+  const successes = ({ canary }: TrafficSample): number => canary.requests - canary.errors - canary.unanswered;
+  const lastSuccess = all.findLast((one) => successes(one) > 0)?.at ?? 0;
+  const failing = samples.filter(({ at, canary }) => at >= lastSuccess && FAILURES.canary(canary).bad > 0);
+  const failures = total(failing.map(({ canary }) => FAILURES.canary(canary).bad));
+  return (
+    now - (failing[0]?.at ?? now) >= INCIDENT_MS.alone &&
+    failures >= Math.max(LEAST_BAD, Math.min(total(all.map(successes)), USUAL_REQUESTS)) &&
+    rateOf(FAILURES.old(old)) < 0.5
   );
-  return strata.toSpliced(excess.indexOf(Math.max(...excess)), INCIDENT);
+}
+
+/** A step ends neither during an outage, nor if outages have left too little of its traffic. */
+function outageIn(all: readonly TrafficSample[], kept: readonly TrafficSample[], now: number): string | undefined {
+  const requests = (samples: readonly TrafficSample[]): number => total(samples.map(({ canary }) => canary.requests));
+  const last = all.at(-1);
+  const isCurrent = last !== kept.at(-1) && now - (last?.at ?? 0) < LATEST_MS.doubt;
+  const isMost = requests(kept) < LEAST_REQUESTS && requests(all) >= 2 * LEAST_REQUESTS;
+  return isCurrent || isMost ? 'the database or the old version had an outage' : undefined;
+}
+
+function rowsOf(symptom: Symptom, samples: readonly TrafficSample[], isAlone: boolean): Row[] {
+  return samples
+    .map(({ at, stable, canary }) => {
+      const { bad, of } = symptom.canary(canary);
+      return { at, bad: Math.min(bad, of), of, old: symptom.old(isAlone || of === 0 ? NO_TRAFFIC : stable) };
+    })
+    .filter(({ of }) => of > 0);
+}
+
+/** @param usual the old version's count in this step and the earlier ones */
+function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Finding | undefined {
+  if (sumOf(rows).bad < LEAST_BAD) return undefined;
+  const latest = (ms: number): Row[] => rows.filter(({ at }) => (rows.at(-1)?.at ?? 0) - at < ms);
+  // A version that nobody has seen fail is presumed to work.
+  const reference = symptom.isFailure && usual.bad === 0 ? { bad: 0, of: Math.max(usual.of, USUAL_REQUESTS) } : usual;
+  const evidenceIn = (part: readonly Row[], forgives: boolean): number => {
+    const kept = (kind: 'beside' | 'alone'): Row[] => {
+      const own = part.filter(({ old }) => old.of > 0 === (kind === 'beside'));
+      return forgives ? withoutWorstIncident(own, INCIDENT_MS[kind]) : own;
+    };
+    return Math.max(
+      evidence(kept('beside'), symptom.margin.beside),
+      evidence([{ ...sumOf(kept('alone')), old: reference }], symptom.margin.alone),
+    );
+  };
+  const lasting = symptom.isProof ? Math.max(evidenceIn(rows, true), evidenceIn(latest(LATEST_MS.proof), true)) : 0;
+  if (lasting > EVIDENCE.proof) return 'proof';
+  const recent = latest(LATEST_MS.doubt);
+  const seen = sumOf(recent);
+  const looksWorse =
+    seen.bad >= LEAST_BAD &&
+    (evidenceIn(recent, false) > EVIDENCE.suspicion || (usual.of > 0 && rateOf(seen) > rateOf(usual) + 0.5));
+  return looksWorse || lasting > EVIDENCE.suspicion ? 'suspicion' : undefined;
+}
+
+function sumOf(counts: readonly Count[]): Count {
+  const sum = { bad: 0, of: 0 };
+  for (const { bad, of } of counts) [sum.bad, sum.of] = [sum.bad + bad, sum.of + of];
+  return sum;
+}
+
+/** Returns how many of both versions' bad responses would be the new one's, if the versions were equal. */
+function expectedOf({ bad, of, old }: Omit<Row, 'at'>): number {
+  return ((old.bad + bad) * of) / Math.max(1, old.of + of);
+}
+
+function withoutWorstIncident(rows: readonly Row[], ms: number): Row[] {
+  const excess = rows.map((row) => (row.old.of > 0 ? row.bad - expectedOf(row) : row.bad));
+  let worst = { from: 0, to: 0, sum: 0 };
+  let [from, sum] = [0, 0];
+  for (const [to, { at }] of rows.entries()) {
+    sum += excess[to] ?? 0;
+    for (; at - (rows[from]?.at ?? at) >= ms; from += 1) sum -= excess[from] ?? 0;
+    if (sum > worst.sum) worst = { from, to: to + 1, sum };
+  }
+  return rows.toSpliced(worst.from, worst.to - worst.from);
 }
 
 /** Returns the exponent of the Chernoff bound on the new version's part of the bad responses, or 0 within the margin. */
-function evidence(strata: readonly Stratum[], margin: number): number {
-  const sum = (key: keyof Stratum): number => total(strata.map((one) => one[key]));
-  const [bad, observed, expected] = [sum('bad'), sum('observed'), sum('expected')];
-  if (observed - expected <= margin * sum('weight')) return 0;
+function evidence(strata: readonly Omit<Row, 'at'>[], margin: number): number {
+  // The Mantel-Haenszel weight turns the excess into a difference of rates.
+  let [bad, observed, expected, weight] = [0, 0, 0, 0];
+  for (const stratum of strata) {
+    bad += stratum.old.bad + stratum.bad;
+    observed += stratum.bad;
+    expected += expectedOf(stratum);
+    weight += (stratum.old.of * stratum.of) / Math.max(1, stratum.old.of + stratum.of);
+  }
+  if (weight === 0 || observed - expected <= margin * weight) return 0;
   const term = (seen: number, due: number): number => (seen === 0 ? 0 : seen * Math.log(seen / due));
   return term(observed, expected) + term(bad - observed, bad - expected);
 }

@@ -4,6 +4,7 @@ import type { RolloutSteps } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import type { Canary } from './canary.ts';
 import { compareVersions } from './compare.ts';
+import { NO_TRAFFIC } from './traffic.ts';
 import { stageOf, verdictOf, type CanaryEvidence, type CanaryFacts } from './verdict.ts';
 
 const CANARY: Canary = {
@@ -31,7 +32,7 @@ function decided(
       watchedFor: 0,
       downFor: NONE,
       crashes: NONE,
-      comparison: compareVersions([]),
+      comparison: compareVersions([], 0, CANARY),
       smoke: { state: 'passed' },
       ...seen,
     },
@@ -47,13 +48,28 @@ function decided(
 test('with too little traffic a step says so, and does what lowTraffic says', () => {
   for (const [lowTraffic, result] of [
     ['continue', 50],
-    ['wait', 'wait'],
+    ['wait', 'pause'],
     ['abort', 'abort'],
   ] as const)
     assert.match(
       decided({ watchedFor: 1_000 }, {}, { lowTraffic }),
-      new RegExp(`^${result}: too little traffic`),
+      new RegExp(`^${result}: .*too little traffic`),
     );
+});
+
+test('a busy service does not give all users to a version that got none of them', () => {
+  const sample = { at: 0, stable: { ...NO_TRAFFIC, requests: 500 }, canary: NO_TRAFFIC };
+  const seen = { watchedFor: 1_000, comparison: compareVersions([sample], 0, CANARY) };
+  assert.match(decided(seen), /^50: the step at 10 % was not judged/);
+  assert.match(decided(seen, { canary: { ...CANARY, share: 50 } }), /^pause: the service is busy/);
+});
+
+test('the last step stays in doubt until a person promotes it', () => {
+  const canary = { ...CANARY, share: 100 };
+  const sample = { at: 0, stable: NO_TRAFFIC, canary: { ...NO_TRAFFIC, requests: 2, errors: 2 } };
+  const seen = { watchedFor: 600_000, comparison: compareVersions([sample], 0, canary) };
+  assert.match(decided(seen, { canary }), /^pause: .*failed 2 of 2 requests/);
+  assert.match(decided(seen, { canary, request: { action: 'promote', stage: stageOf(canary) } }), /^100: .*not judged/);
 });
 
 test('crashes are a reason only if they repeat, and the old version has far fewer', () => {

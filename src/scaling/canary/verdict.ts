@@ -2,12 +2,14 @@
 import type { RolloutSteps } from '../../app/model.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { counted } from '../../base/format.ts';
-import { ALL_USERS, type Canary } from './canary.ts';
+import { ALL_USERS, type Canary, type StepVerdict } from './canary.ts';
 import { LEAST_REQUESTS, type Comparison } from './compare.ts';
 import type { RolloutRequest } from '../rollout-request.ts';
 
-/** How long the old version stays after the last step, for the assets of the pages that it has served, in ms. */
-const LAST_ASSETS_MS = 10_000;
+/** The last step is held like any other, within these bounds in ms. The old version still serves the assets of its pages. */
+const LAST_STEP_MS = { least: 10_000, most: 30_000 } as const;
+/** A step that has been in doubt for this many ms after its time asks for a person, although it still ends by itself. */
+const PATIENCE_MS = 60_000;
 /** A version has failed if it has no ready instance for this many ms, while the other one has. */
 const DOWN_MS = 30_000;
 
@@ -36,7 +38,7 @@ export interface CanaryFacts {
 
 export type Verdict =
   | { readonly kind: 'wait' | 'pause' | 'abort'; readonly reason: string; readonly hasFailed?: true }
-  | { readonly kind: 'advance'; readonly to: Pick<Canary, 'phase' | 'share'>; readonly reason: string };
+  | { readonly kind: 'advance'; readonly to: Pick<Canary, 'phase' | 'share' | 'verdicts' | 'baseline'>; readonly reason: string };
 
 /** Identifies a canary without revealing its token. */
 export function canaryId({ token, revision }: Canary): string {
@@ -81,8 +83,8 @@ function failureOf({ canary, evidence }: CanaryFacts): string | undefined {
   if (crashes.canary > 2 * crashes.stable + 1)
     return `the new version crashed ${counted(crashes.canary, 'time')}, and the old one ${counted(crashes.stable, 'time')}`;
   if (downFor.canary >= DOWN_MS) return `the new version had no ready instance for ${DOWN_MS / 1_000} s`;
-  // At 100 % the old version only gets assets, so its traffic is no longer comparable.
-  return canary.share < ALL_USERS ? comparison.worse : undefined;
+  // Any version is better than one that is down.
+  return canary.share === ALL_USERS && downFor.stable > 0 ? undefined : comparison.worse;
 }
 
 function afterStart(facts: CanaryFacts, { smoke }: CanaryEvidence): Verdict {
@@ -94,38 +96,91 @@ function afterStart(facts: CanaryFacts, { smoke }: CanaryEvidence): Verdict {
       reason:
         "the old version cannot read the new version's session format, so an abort would lose the sessions that have moved",
     };
-  return nextStep(facts, 'it is ready');
+  return { kind: 'advance', to: nextStep(facts), reason: 'it is ready' };
 }
 
-function afterStep(facts: CanaryFacts, evidence: CanaryEvidence): Verdict {
+function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: CanaryEvidence): Verdict {
   const [{ share }, { hold, pauseAt }] = [facts.canary, facts.steps];
-  if (share === ALL_USERS)
-    return evidence.watchedFor < LAST_ASSETS_MS
-      ? wait('the old version serves the assets of its last pages')
-      : { kind: 'advance', to: { phase: 'promoted', share }, reason: 'the last step has ended' };
-  if (requested(facts) !== undefined) return nextStep(facts, 'it was promoted');
-  if (evidence.downFor.stable >= DOWN_MS && !pauseAt.includes(share))
-    return nextStep(facts, 'the old version has no ready instance');
-  if (evidence.watchedFor < hold) return wait(`the versions are compared for ${hold / 1_000} s`);
-  return afterHold(facts, evidence.comparison);
+  const isLast = share === ALL_USERS;
+  const end = (reason: string): Verdict => endStep(facts, comparison, 'unjudged', reason);
+  if (!isLast || watchedFor >= LAST_STEP_MS.least) {
+    if (requested(facts) !== undefined) return end(`it was promoted on request; ${comparison.figures}`);
+    if (downFor.stable >= DOWN_MS && !pauseAt.includes(share))
+      return end('the old version has no ready instance');
+  }
+  const length = isLast ? Math.max(LAST_STEP_MS.least, Math.min(hold, LAST_STEP_MS.most)) : hold;
+  if (watchedFor < length) return wait(`the versions are compared for ${length / 1_000} s`);
+  if (comparison.doubt === undefined) return afterHold(facts, comparison);
+  return {
+    kind: watchedFor < length + PATIENCE_MS ? 'wait' : 'pause',
+    reason: `waits for more evidence, because ${comparison.doubt}`,
+  };
 }
 
-function afterHold(facts: CanaryFacts, { canary: { requests }, isInDoubt }: Comparison): Verdict {
+function afterHold(facts: CanaryFacts, comparison: Comparison): Verdict {
   const [{ share }, { pauseAt, lowTraffic }] = [facts.canary, facts.steps];
-  if (isInDoubt) return wait('the step is extended, because there were errors or slow responses');
-  const isJudged = requests >= LEAST_REQUESTS;
+  const isJudged = comparison.canary.requests >= LEAST_REQUESTS;
   const reason = isJudged
-    ? 'it is no worse than the old version'
-    : `too little traffic to judge it (fewer than ${LEAST_REQUESTS} requests)`;
+    ? comparison.figures
+    : `too little traffic (fewer than ${LEAST_REQUESTS} requests); ${comparison.figures}`;
   if (pauseAt.includes(share)) return { kind: 'pause', reason };
-  return isJudged || share === 0 || lowTraffic === 'continue'
-    ? nextStep(facts, reason)
-    : { kind: lowTraffic, reason };
+  if (isJudged || share === 0 || share === ALL_USERS)
+    return endStep(facts, comparison, isJudged ? 'passed' : 'unjudged', reason);
+  if (lowTraffic !== 'continue') return { kind: lowTraffic === 'wait' ? 'pause' : 'abort', reason };
+  // A larger share may reach some of the users, so only the step to all of them has to wait.
+  return isStarved(share, comparison) && nextStep(facts).share === ALL_USERS
+    ? { kind: 'pause', reason: `the service is busy, but its users have not reached the new version; ${comparison.figures}` }
+    : endStep(facts, comparison, 'unjudged', reason);
 }
 
-function nextStep(facts: CanaryFacts, reason: string): Verdict {
+/** Whether the new version got less than a tenth of its share of a busy service, as when all users keep their sticky sessions. */
+function isStarved(share: number, { stable, canary, baseline }: Comparison): boolean {
+  const due = ((stable.requests + canary.requests) * share) / ALL_USERS;
+  return baseline.traffic.requests >= LEAST_REQUESTS && canary.requests < due / 10;
+}
+
+function nextStep(facts: CanaryFacts): Pick<Canary, 'phase' | 'share'> {
   const { canary, steps } = facts;
   const later = steps.steps.filter((share) => canary.phase === 'starting' || share > canary.share);
   const [share = ALL_USERS] = requested(facts) === 'promote-all' ? [] : later;
-  return { kind: 'advance', to: { phase: 'serving', share }, reason };
+  return { phase: canary.share === ALL_USERS ? 'promoted' : 'serving', share };
+}
+
+function endStep(
+  facts: CanaryFacts,
+  { baseline }: Comparison,
+  outcome: StepVerdict['outcome'],
+  reason: string,
+): Verdict {
+  const verdicts = verdictsWith(facts.canary, outcome, reason);
+  const message = describeStep({ share: facts.canary.share, outcome, reason });
+  return { kind: 'advance', to: { ...nextStep(facts), verdicts, baseline }, reason: message };
+}
+
+function verdictsWith(
+  { share, since, verdicts = [] }: Canary,
+  outcome: StepVerdict['outcome'],
+  reason: string,
+): StepVerdict[] {
+  return [...verdicts, { share, since, outcome, reason }];
+}
+
+export function describeStep({ share, outcome, reason }: Omit<StepVerdict, 'since'>): string {
+  return `the step at ${share} % ${outcome === 'unjudged' ? 'was not judged' : outcome}: ${reason}`;
+}
+
+export function afterVerdict(canary: Canary, verdict: Verdict, now: number): Canary {
+  if (verdict.kind === 'advance') return { ...canary, ...verdict.to, since: now };
+  if (verdict.kind !== 'abort') return canary;
+  const { reason, hasFailed } = verdict;
+  return {
+    ...canary,
+    phase: canary.isDrill ? 'withdrawn' : 'aborted',
+    share: 0,
+    since: now,
+    reason,
+    ...(canary.phase === 'serving' && { verdicts: verdictsWith(canary, hasFailed ? 'failed' : 'unjudged', reason) }),
+    // A drill's instances work, so their users keep their sessions.
+    ...(hasFailed && !canary.isDrill && { hasFailed }),
+  };
 }

@@ -4,9 +4,12 @@
  * A stateful service's owner table divides its users. A stateless service's users get a random cookie, which is hashed to
  * a slot in the same way. A second cookie records that a user has moved, so a router that is still at an earlier step
  * does not send them back. A browser moves when it loads a page, and its assets come from the version of that page.
+ * A client that keeps no cookies is a new user with each request.
  */
 import { token } from '../../../base/haproxy/syntax.ts';
 import { SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
+import { keyLines } from '../../../protocol/user-key.ts';
+import { CLIENT_GROUPS } from '../router-state.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
 import { PREVIEW_MARK } from '../../../protocol/preview.ts';
@@ -17,10 +20,13 @@ const USER_COOKIE = 'holdfast.user';
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
 const isSet = (name: string): string => `{ var(txn.${name}) -m found }`;
 const IS_NEW = isSet('canary');
+const HAS_USER = `{ req.cook(${USER_COOKIE}) -m found }`;
 
 /** Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Elsewhere the other headers and the path must do. */
 const KIND_LINES = [
   '  acl has_destination req.fhdr(sec-fetch-dest) -m found',
+  '  acl is_browser req.fhdr(sec-fetch-dest) -m found',
+  '  acl is_browser req.fhdr(upgrade-insecure-requests) -m found',
   '  http-request set-var(txn.page) bool(true) if { req.fhdr(sec-fetch-dest) -m str document iframe frame } || !has_destination { req.fhdr(accept) -m beg text/html }',
   '  acl is_static path -i -m end .js .mjs .css .wasm .map .woff .woff2 .png .jpg .jpeg .gif .svg .webp .avif .ico',
   `  http-request set-var(txn.asset) bool(true) if !${isSet('page')} has_destination !{ req.fhdr(sec-fetch-dest) -m str empty websocket } || !${isSet('page')} is_static`,
@@ -42,7 +48,8 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
   const canary = split?.canary;
   if (canary === undefined) return [];
   return [
-    ...(stateful === undefined ? userLines(service, canary) : []),
+    `  http-request set-var(txn.group) int(${CLIENT_GROUPS})`,
+    ...(stateful === undefined ? userLines(service, canary) : [groupLine(keyLines(stateful.key).key)]),
     ...(canary.failures === undefined ? [] : canary.instances).map(
       (name) =>
         `  http-response deny deny_status 500 if METH_GET { srv_name -m str ${token(name, 'instance')} } { rand(100) lt ${canary.failures} }`,
@@ -55,26 +62,39 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
   ];
 }
 
+/** A request without this key stays in the group that it has. */
+function groupLine(key: string): string {
+  return `  http-request set-var(txn.group) ${key},xxh32,mod(${CLIENT_GROUPS})`;
+}
+
 function userLines(service: string, { instances, share, id, userHeader }: CanarySpec): string[] {
-  const key =
-    userHeader === undefined ? `req.cook(${USER_COOKIE})` : `req.fhdr(${token(userHeader, 'header')})`;
-  const isDue =
-    slotsOfShare(share) === SLOTS
-      ? 'TRUE'
-      : `{ ${key},xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
+  const isLastStep = slotsOfShare(share) === SLOTS;
+  const isDue = isLastStep ? 'TRUE' : `{ var(txn.key),xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
   const choose = `  http-request set-var(txn.canary) rand(${Math.max(1, instances.length)}) if`;
-  if (userHeader !== undefined) return [`${choose} ${isDue}`];
   const cookie = `holdfast.${service}.version`;
   const [oldPage, newPage, newData] = ['old', `${token(id, 'canary')}.page`, id];
   const has = (...values: readonly string[]): string => `{ req.cook(${cookie}) -m str ${values.join(' ')} }`;
   const [page, asset, moved] = [isSet('page'), isSet('asset'), has(newPage, newData)];
+  const header = userHeader === undefined ? undefined : `req.fhdr(${token(userHeader, 'header')})`;
+  const unnamed = header === undefined ? '' : ` !{ ${header} -m found }`;
   // The next worker sets the cookies of a request that is forwarded to it.
   const record = (variable: string, value: string, condition: string): string =>
-    `  http-request set-var(txn.${variable}) ${value} if ${condition} !${asset} !${HAS_SUCCESSOR}`;
+    `  http-request set-var(txn.${variable}) ${value} if ${condition}${unnamed} !${asset} !${HAS_SUCCESSOR}`;
+  // A browser that has shown no cookie may refuse ours, so its pages and assets can only move together, in the last step.
+  const staysBehind = `${page} is_browser !{ req.fhdr(cookie) -m found }`;
   return [
     ...KIND_LINES,
+    record('user', 'uuid', `!${HAS_USER}`),
+    ...[`req.cook(${USER_COOKIE})`, ...(header === undefined ? [] : [header])].map(
+      (key) => `  http-request set-var(txn.key) ${key}`,
+    ),
+    groupLine('var(txn.key)'),
+    `  http-request set-var(txn.key) var(txn.user) unless ${staysBehind}`,
+    isLastStep ? `${choose} !${HAS_USER}` : `${groupLine('uuid')} unless ${isSet('key')}`,
     `${choose} ${has(newPage)} || !${asset} ${moved} || ${page} ${isDue} || !${asset} !${has(oldPage)} ${isDue}`,
-    record('user', 'uuid', `!{ req.cook(${USER_COOKIE}) -m found }`),
+    ...(header === undefined
+      ? []
+      : [`  http-request unset-var(txn.canary) if { ${header} -m found }`, `${choose} { ${header} -m found } ${isDue}`]),
     record('version', `str(${newData})`, `${IS_NEW} !${moved}`),
     record('version', `str(${newPage})`, `${IS_NEW} ${page} !${has(newPage)}`),
     record('version', `str(${oldPage})`, `!${IS_NEW} ${page} !${has(oldPage)}`),
