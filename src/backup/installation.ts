@@ -26,6 +26,10 @@ export interface Installation {
   /** Returns an id that differs in a copy of the installation, but not in a clone of its disk. */
   writer(): Promise<string>;
   readonly claim: ClaimStore;
+  /** Where the request for a promotion is kept, and the ledger's checkpoints, which a promotion replaces. */
+  readonly promotion: Pick<ClaimStore, 'read' | 'write'> & {
+    setCheckpoints(checkpoints: Readonly<Record<string, string>>): Promise<void>;
+  };
   /** Returns the secret from which its age key is derived. A new machine has none yet. */
   seed(): Promise<string | undefined>;
   /** Returns the seeds of its earlier keys, to which parts of the archive are still encrypted. */

@@ -3,6 +3,7 @@
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
 import type { App } from '../app/model.ts';
+import type { MigrationSet } from '../migration/files/migration-set.ts';
 import type { Environment } from '../base/environment.ts';
 import type { MetricsReport } from '../base/metrics/merge.ts';
 import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../controller/control.ts';
@@ -108,6 +109,8 @@ export interface DatabaseClient {
   url(request: UrlRequest): Promise<string>;
   /** Reaches the database with the migrator's account, or with the URL of an external one. */
   access(request?: Pick<UrlRequest, 'read'>): Promise<SqlAccess>;
+  /** Returns the files that the controller would apply, unless the application has none or runs a command. */
+  migrationFiles(): Promise<MigrationSet | undefined>;
   /** Makes the controller compare the migrations with the database again, and apply those that are pending. */
   rerunMigrations(): Promise<void>;
   /** Holds or releases `migrations.run` where it cannot see the hold in a restored database, which is on a cluster. */

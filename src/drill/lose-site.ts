@@ -1,10 +1,12 @@
 /** Rehearses a forced promotion on a scratch copy of a replica site. The primary site notices nothing. */
-import { messageOf, OperationError } from '../base/errors.ts';
+import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { forcedLoss } from '../backup/site/site-text.ts';
-import { connect, connectSecrets } from '../client/connect.ts';
+import { connect } from '../client/connect.ts';
 import type { Target } from '../client/app-client.ts';
 import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { caveatsOf, siteRequest, promotionBlockers } from '../client/backup/site.ts';
+import { promotionBlockers } from '../client/site/blockers.ts';
+import { caveatsOf } from '../client/site/promotion.ts';
+import { inspectPrimary, siteRequest } from '../client/site/replica.ts';
 import { counted } from '../base/format.ts';
 import type { Rehearsal } from '../backup/site/requests.ts';
 
@@ -20,12 +22,15 @@ export interface LoseSiteReport extends Readonly<Record<'found' | 'notShown' | '
 }
 
 export async function runLoseSiteDrill(target: Target, progress: ShowProgress): Promise<LoseSiteReport> {
-  const access = await (await connect(target)).backup();
-  const secrets = await siteRequest(access, { kind: 'secrets', identities: [] }, target);
-  const [{ status }, blockers] = [
-    secrets,
-    await promotionBlockers(access.app, await connectSecrets(target), secrets, target),
-  ];
+  const client = await connect(target);
+  const access = await client.backup();
+  const [{ app }, inspection] = [access, await inspectPrimary(access, [], target)];
+  if (inspection.state === undefined)
+    throw new UserError(
+      "no key of this site opens the primary site's secrets. Run: holdfast site follow --key FILE",
+    );
+  const { status } = await siteRequest(access, { kind: 'status' }, target);
+  const blockers = await promotionBlockers({ target, client, app, inspection });
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
   const { comparison, rehearsal } = await siteRequest(access, { kind: 'rehearse' }, target, progress);
   if (comparison === undefined || rehearsal === undefined)
@@ -44,7 +49,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
       `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
       describeRehearsal(rehearsal),
       ...(status.site ? [forcedLoss(status.site)] : []),
-      ...caveatsOf(access.app, secrets, false),
+      ...caveatsOf(app, inspection, false),
     ],
     notShown: [
       'that the services start here',

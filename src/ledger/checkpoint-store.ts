@@ -1,6 +1,7 @@
 /**
  * The store for each log's last checkpoint, outside the database: a folder on a machine, or a ConfigMap on Kubernetes.
  */
+import { OperationError } from '../base/errors.ts';
 
 /** A change of one log's checkpoint. Undefined means that there is none. */
 export interface CheckpointChange {
@@ -24,4 +25,19 @@ export interface CheckpointStore {
   reportHalt?(problem: string | undefined): Promise<void>;
   /** Describes where a log's checkpoint is stored, for messages. */
   placeOf(log: string): string;
+}
+
+/** Leaves exactly these checkpoints in the store. No ledger may be running. */
+export async function replaceAll(
+  store: CheckpointStore,
+  notes: Readonly<Record<string, string>>,
+): Promise<void> {
+  const [own, next] = [await store.load(), new Map(Object.entries(notes))];
+  const changes = [...new Set([...own.keys(), ...next.keys()])].map((log) => ({
+    log,
+    before: own.get(log),
+    after: next.get(log),
+  }));
+  if (changes.length > 0 && !(await store.replace(changes)))
+    throw new OperationError("the ledger's checkpoints have changed while they were being replaced");
 }

@@ -274,6 +274,51 @@ describe('two single servers with an encrypted archive', () => {
   });
 });
 
+it('refuses a replica that could not serve, and finishes a promotion whose command and processes are killed', async () => {
+  await using resources = new AsyncDisposableStack();
+  const { east, west, url } = await startSites(resources, ['single', 'single']);
+  await using orders = new Orders(url);
+  const change = 'migrations/V2__price.sql';
+  await west.write(change, 'ALTER TABLE missing ADD price INT;');
+  assertRefused(await west.run(['site', 'status']), 1, /V2__price.sql:1 fails in a dry run/);
+  rmSync(join(west.path, change));
+
+  // A delay hides the contract until the promotion has caught up.
+  await west.edit('  site:\n', '  site:\n    delay: 1h\n');
+  await must(west, 'up', '--detach');
+  const contract = '-- holdfast: contract\nALTER TABLE orders ADD price INT;\n';
+  await east.write(change, contract);
+  await must(east, 'up', '--detach');
+  await until('the contract is applied', WITHIN, () =>
+    write(east, 'SELECT MAX(price) FROM orders').then(
+      () => true,
+      () => false,
+    ),
+  );
+  await mark(east);
+  assertRefused(
+    await west.run(['site', 'promote'], WITHIN),
+    2,
+    /Checking again[^]*V2__price.sql is applied but/,
+  );
+  assertRefused(await west.run(['site', 'status']), 1, /promotion +failed at[^]*could not serve/);
+  await orders.check();
+
+  await west.write(change, contract);
+  const command = west.start(['site', 'promote'], WITHIN);
+  const backup = west.pids()['backup'] ?? assert.fail();
+  await until('the primary site is asked', WITHIN, async () =>
+    (await must(east, 'logs', 'backup')).includes('asks to be promoted'),
+  );
+  command.signal('SIGKILL');
+  killNow(backup);
+  await west.killController();
+  await untilSite(east, 'released');
+  await must(west, 'up', '--detach');
+  await orders.check();
+  assert.match(await must(west, 'site', 'promote'), /already[^]*This site serves/);
+});
+
 it('moves between replication and Galera and back, through a failover at each site', async (t) => {
   await using resources = new AsyncDisposableStack();
   const { east, west, url, mariadb } = await startSites(resources, ['replication', 'galera']);

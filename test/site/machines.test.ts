@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BUCKET, S3Server } from '../backup/s3-server.ts';
-import { must } from '../backup/shop.ts';
+import { assertRefused, must, ORDERS } from '../backup/shop.ts';
 import { createSite, FOLLOW, Orders, startPrimary, untilSite } from './sites.ts';
 import { write } from '../support/database-sql.ts';
 
@@ -14,11 +14,19 @@ test('a planned move keeps every row, file, secret and ledger entry, and the old
   await using orders = new Orders(await startPrimary(east, west));
   assert.match(await must(west, ...FOLLOW, '--from', options.backup.to), /replica, following/);
   await assert.rejects(write(west, "INSERT INTO orders VALUES (-1, '')"), /READ ONLY/);
+  await west.write('migrations/V1__orders.sql', 'CREATE TABLE orders (id INT);');
+  assertRefused(
+    await west.run(['site', 'status']),
+    1,
+    /could not serve[^]*differs from what has been applied/,
+  );
+  assertRefused(await west.run(['site', 'promote']), 2, /Release the primary site's version here/);
+  await west.write('migrations/V1__orders.sql', ORDERS['migrations/V1__orders.sql']);
   await write(east, 'ALTER TABLE orders ADD price INT DEFAULT 7');
   await east.write('.holdfast/secrets/mail/password', 'second');
   const before = await orders.check();
 
-  assert.match(await must(west, 'site', 'promote'), /with every write/);
+  assert.match(await must(west, 'site', 'promote'), /with every write[^]*Point your DNS here/);
   const { origin, secrets, pause } = await orders.check();
   t.diagnostic(`writes paused for ${pause} ms`);
   assert.deepEqual([origin, secrets], [before.origin, [before.secrets[0], 'second']]);

@@ -89,6 +89,8 @@ export const headerSchema = z.object({
       url: z.string().optional(),
       /** No site takes writes after this entry. Only a planned release has all of them before it. */
       released: z.enum(['planned', 'forced']).optional(),
+      /** The request that a planned release grants. */
+      request: z.string().optional(),
       /** A promoted site continues here, with exactly the data of `from`. */
       continues: z.boolean().optional(),
       /** The last request for a planned promotion that failed. */

@@ -74,7 +74,6 @@ export class FileMirror implements AsyncDisposable {
 
   /** Reads the files that `restore` would have to copy, and returns their number. No volume changes. */
   async readMissing(head: Entry, work: Work): Promise<number> {
-    warnOfUnknown(head, work);
     const { time } = head;
     let count = 0;
     for (const choice of await this.#choose(time, work)) {
@@ -179,9 +178,11 @@ async function clearWay(files: VolumeFiles, pairs: readonly Pair[]): Promise<voi
     if (right !== undefined && left?.kind !== right.kind) await files.unstage(right);
 }
 
-function warnOfUnknown({ volumes = {} }: Entry, { installation, warn }: Work): void {
-  for (const volume of Object.keys(volumes))
-    if (findVolume(installation.settings.volumes, volume) === undefined) warn(describeUnknown(volume));
+/** Returns a sentence for each volume of the primary site that this one lacks. */
+export function unknownVolumes({ volumes = {} }: Entry, { installation }: Work): string[] {
+  return Object.keys(volumes)
+    .filter((volume) => findVolume(installation.settings.volumes, volume) === undefined)
+    .map(describeUnknown);
 }
 
 function describeUnknown(volume: string): string {

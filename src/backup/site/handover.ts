@@ -15,7 +15,10 @@ import type { ArchiveTail } from './archive-tail.ts';
 import type { LogPosition } from '../../database/backup/binlog-scan.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import { SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
-import { isAt, parsePosition } from './position.ts';
+import { isAt, journalAt, parsePosition, positionAt } from './position.ts';
+import { type Checked, checkedSchema } from './requests.ts';
+import type { ApplicationState } from '../archive/application-state.ts';
+import { sha256 } from '../../base/digest.ts';
 import { UNCERTAIN } from '../../database/backup/site-fence.ts';
 import type { Installation } from '../installation.ts';
 import { positionOn } from './site-database.ts';
@@ -30,12 +33,23 @@ export const requestSchema = z.object({
   segment: z.int(),
   time: z.number(),
   url: z.string().optional(),
+  checked: checkedSchema.optional(),
 });
 export type PromotionRequest = z.infer<typeof requestSchema>;
 
 /** Pure. */
 export function isCurrent({ id, segment, time }: PromotionRequest, head: Entry): boolean {
   return segment === head.segment && head.time - time < REQUEST_LIFE && id !== head.site?.refused?.id;
+}
+
+/** The digest is stored unencrypted. It includes the backup key, so it helps nobody to guess a secret. */
+export function secretsDigest(state: ApplicationState | undefined): string {
+  return sha256(JSON.stringify([state?.key, state?.generated, state?.secrets, state?.ledgerKey]));
+}
+
+export async function checkedAt(archive: Archive, entry: Entry): Promise<Checked> {
+  const state = entry.state === undefined ? undefined : await archive.readState(entry.state);
+  return { secrets: secretsDigest(state), journal: journalAt(positionAt(entry)) };
 }
 
 /** @throws unless this site may write to the store, as its promotion has to */
@@ -98,7 +112,7 @@ async function endOfLog(from: Point, work: Work): Promise<LogPosition> {
   const { server, sequence } = await requirePrimary(work);
   const { position } = await positionOn(server.site, work);
   if (position !== UNCERTAIN && !isAt(parsePosition(position), from))
-    throw new OperationError('the database has changed its primary. Run the command again');
+    throw new OperationError('the database has changed its primary');
   const end = async (): Promise<LogPosition | undefined> => {
     const result = await server.follow({});
     return result.kind === 'broken' && sequenceOf(result.last?.gtid ?? '') >= sequence

@@ -9,7 +9,12 @@ import { printable } from '../../base/format.ts';
 import { uncovered } from '../archiver/owed-base.ts';
 
 /** `entry` is the last one that is applied completely. `sequence` may be within the next. */
-const positionSchema = pointSchema.extend({ digest: z.string(), time: z.number(), writes: z.int() });
+const positionSchema = pointSchema.extend({
+  digest: z.string(),
+  time: z.number(),
+  writes: z.int(),
+  migrations: z.int().optional(),
+});
 export type Position = z.infer<typeof positionSchema>;
 
 /**
@@ -22,6 +27,7 @@ export function positionAt(entry: Entry, sequence = Infinity): Position {
     digest: entry.digest,
     time: entry.time,
     writes: entry.totals?.writes ?? 0,
+    migrations: entry.totals?.migrations ?? 0,
   };
   return sequence >= whole.sequence
     ? whole
@@ -30,6 +36,11 @@ export function positionAt(entry: Entry, sequence = Infinity): Position {
 
 export function parsePosition(text: string | undefined): Position | undefined {
   return positionSchema.safeParse(parseJson(text)).data;
+}
+
+/** Identifies the content of the migrations' journal, which only a migration or a restore changes. */
+export function journalAt(position: Position | undefined): string {
+  return `${position?.segment} ${position?.migrations}`;
 }
 
 export function isAt(position: Point | undefined, { segment, sequence }: Point): boolean {

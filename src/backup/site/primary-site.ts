@@ -7,11 +7,13 @@ import type { FenceKeeper } from './fence-keeper.ts';
 import {
   type PromotionRequest,
   appendRelease,
+  checkedAt,
   requestSchema,
   isCurrent,
   REQUEST,
   isOwnEntry,
 } from './handover.ts';
+import { changeSince } from './requests.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { BackupService } from '../archiver/backup-service.ts';
 import { positionAt } from './position.ts';
@@ -117,8 +119,11 @@ export class PrimarySite implements WriterSite {
     throw new OperationError('this is no longer the primary site');
   }
 
-  /** The command may have been interrupted, and then nobody would be promoted. The request is missing while it is renewed. */
-  async #requireRequest({ id }: PromotionRequest): Promise<void> {
+  /** The other site may have given up, or be unable to serve what this one has now. The request is missing while it is renewed. */
+  async #requireRequest({ id, checked }: PromotionRequest): Promise<void> {
+    const [archive, { head }] = [(this.#archive ??= await this.#deps.open()), this];
+    const change = checked && head && changeSince(checked, await checkedAt(archive, head));
+    if (change !== undefined) throw new OperationError(change);
     const isStanding = async (): Promise<boolean> => (await this.#request())?.id === id;
     if (!(await pollUntil(isStanding, { interval: TIMING.poll / 4, timeout: 3 * TIMING.poll })))
       throw new OperationError('the request was withdrawn');
@@ -166,7 +171,7 @@ export class PrimarySite implements WriterSite {
   }
 
   /** The position comes first, so that this site can follow the next one even if it is killed right after the release. */
-  async #stepDown({ url }: PromotionRequest): Promise<Entry | undefined> {
+  async #stepDown({ id, url }: PromotionRequest): Promise<Entry | undefined> {
     const [{ work, open }, { head }] = [this.#deps, this];
     if (head === undefined) return undefined;
     const { server } = await requirePrimary(work);
@@ -175,6 +180,9 @@ export class PrimarySite implements WriterSite {
     await positionOn(server.site, work, {
       set: JSON.stringify(positionAt(head)),
     });
-    return appendRelease({ archive: await open(), head, last: head.number }, { released: 'planned', url });
+    return appendRelease(
+      { archive: await open(), head, last: head.number },
+      { released: 'planned', request: id, url },
+    );
   }
 }

@@ -7,7 +7,7 @@ import { OperationError, messageOf } from '../../base/errors.ts';
 import { RowFollower } from './row-follower.ts';
 import { WrongKey } from '../archive/sealing.ts';
 import { sleep } from '../../base/sleep.ts';
-import { seed } from './seed.ts';
+import type { seed } from './seed.ts';
 import { FileMirror } from './file-mirror.ts';
 import type { PromotionGoal } from './requests.ts';
 import { isOwnEntry } from './handover.ts';
@@ -26,14 +26,15 @@ export class ReplicaSite {
   readonly #work: Work;
   readonly #queues = { archive: pLimit(1), rows: pLimit(1), files: pLimit(1) };
   readonly #over = new AbortController();
-  /** Between the steps of a promotion, the site must not pass its point. */
-  goal: (PromotionGoal & { readonly releasedAt?: number }) | undefined;
+  /** During a promotion the site has no delay, and must not pass the promotion's point. */
+  readonly #goal: () => PromotionGoal | undefined;
   /** When the last pass over the files ended. It is unset until the first, which copies all of them. */
   filesFollowedAt: number | undefined;
   readonly failures: Partial<Record<Part, { readonly since: number; readonly problem: string } | undefined>> =
     {};
 
-  constructor(tail: ArchiveTail, work: Work, seedWith: typeof seed = seed) {
+  constructor(tail: ArchiveTail, work: Work, seedWith: typeof seed, goal: () => PromotionGoal | undefined) {
+    this.#goal = goal;
     this.#work = { ...work, signal: AbortSignal.any([work.signal, this.#over.signal]) };
     [this.tail, this.files] = [tail, new FileMirror(tail.archive, this.#work)];
     this.rows = new RowFollower({
@@ -57,6 +58,10 @@ export class ReplicaSite {
 
   end(): void {
     this.#over.abort();
+  }
+
+  get isOver(): boolean {
+    return this.#work.signal.aborted;
   }
 
   /** Runs a task while no rows are applied. */
@@ -101,7 +106,6 @@ export class ReplicaSite {
 
   async #followArchive(): Promise<number> {
     if (await isOwnEntry(await this.tail.refresh(), this.#work.installation)) this.end();
-    if (this.tail.head.number > (this.goal?.releasedAt ?? Infinity)) this.goal = undefined;
     return TIMING.archive;
   }
 
@@ -110,8 +114,8 @@ export class ReplicaSite {
     const { head } = tail;
     const isCurrent = (): boolean => rows.position?.entry === head.number && rows.obstacle === undefined;
     if (isCurrent() || (await isOwnEntry(head, installation))) return TIMING.rows;
-    const limit =
-      this.goal === undefined ? { delay: installation.settings.site?.delay } : { plan: this.goal.plan };
+    const goal = this.#goal();
+    const limit = goal === undefined ? { delay: installation.settings.site?.delay } : { plan: goal.plan };
     if (await rows.step(limit).finally(() => progress(''))) return isCurrent() ? TIMING.rows : 0;
     return (rows.obstacle ?? rows.divergence) === undefined ? TIMING.files : TIMING.waiting;
   }

@@ -80,7 +80,7 @@ function problemOf(facts: ReplicaFacts): string | undefined {
   // This site may be the one that is cut off.
   if (failures[0] !== undefined) return failures[0].problem;
   if (head.site.released !== undefined)
-    return `no site takes writes, because a promotion was interrupted. Run it again, with its --to or --before if it had one: holdfast site promote${head.site.released === 'forced' ? ' --force' : ''}`;
+    return `no site takes writes, because a promotion has not finished. It goes on once its site runs. If that site is lost, promote this one: holdfast site promote${head.site.released === 'forced' ? ' --force' : ''}`;
   return `the primary site has archived nothing since ${timeText(head.time + skew)}. If it is lost: holdfast site promote --force`;
 }
 

@@ -9,16 +9,20 @@ import { restoreData } from '../restore/restore-data.ts';
 import type { Work } from '../restore/work.ts';
 import { UserError } from '../../base/errors.ts';
 import { describeOmitted } from '../messages.ts';
-import { INEXACT } from './site-text.ts';
 
 export interface SeedRequest {
   readonly history: History;
   readonly plan: RestorePlan;
   /** The present data is this site's own, and not a copy of the archive's. */
   readonly keepsReplaced: boolean;
+  /** It is called before data is used in which a table may have other values. */
+  readonly onInexact?: () => Promise<void>;
 }
 
-export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: Work): Promise<void> {
+export async function seed(
+  { history, plan, keepsReplaced, onInexact }: SeedRequest,
+  work: Work,
+): Promise<void> {
   requireTables(plan);
   const { sequence } = await requirePrimary(work);
   const position = JSON.stringify(
@@ -35,7 +39,7 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
     flush: () => Promise.resolve(),
   };
   const { number, inexact = [] } = await restoreData(history, request, work);
-  warnOfValues(plan, inexact, work);
+  if (warnOfValues(plan, inexact, work)) await onInexact?.();
   await swapIn(scratch, number, work);
   await settleReplaced(number, keepsReplaced, work);
 }
@@ -58,15 +62,19 @@ function requireTables({ omitted = [] }: RestorePlan): void {
   if (missing !== undefined) throw new UserError(missing);
 }
 
+/** Returns whether there was anything to warn of. */
 function warnOfValues(
   { failedOver }: RestorePlan,
   statements: readonly { readonly table: string }[],
   { warn }: Work,
-): void {
+): boolean {
   const tables = new Set(statements.map(({ table }) => table));
   if (failedOver !== undefined) tables.add(failedOver);
   for (const table of tables)
-    warn(`the table ${printable(table)} ${INEXACT}, which a schema change computed`);
+    warn(
+      `the table ${printable(table)} may have other values than at the primary site, which a schema change computed`,
+    );
+  return tables.size > 0;
 }
 
 async function settleReplaced(number: number, keepsReplaced: boolean, work: Work): Promise<void> {

@@ -7,7 +7,6 @@ import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { StoredPosition } from '../../database/backup/backup-server.ts';
 import { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';
@@ -16,7 +15,7 @@ import { authorOf, readClaim } from '../archive/writer-claim.ts';
 import type { BackupService } from '../archiver/backup-service.ts';
 import type { Controlled } from '../archiver/control.ts';
 import { openArchive, type Installation } from '../installation.ts';
-import { describeOmitted, NOT_RESTORED_YET } from '../messages.ts';
+import { NOT_RESTORED_YET } from '../messages.ts';
 import type { BackupStatus } from '../report.ts';
 import type { Work } from '../restore/work.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
@@ -24,15 +23,16 @@ import { ArchiveTail } from './archive-tail.ts';
 import { FenceKeeper } from './fence-keeper.ts';
 import { probeWrites } from './handover.ts';
 import { PrimarySite, type SiteDependencies } from './primary-site.ts';
-import { Promotion } from './promotion.ts';
+import { inspectPrimary } from './inspect.ts';
+import { PromotionKeeper } from './promotion-keeper.ts';
 import { ReplicaSite } from './replica-site.ts';
 import { isCatchingUp, replicaStatus } from './replica-status.ts';
-import type { SiteRequest, SiteResult } from './requests.ts';
-import type { seed } from './seed.ts';
+import { isOpen, type PromotionOrder, type SiteRequest, type SiteResult } from './requests.ts';
+import { seed } from './seed.ts';
 import { positionOn, siteServer } from './site-database.ts';
 
-/** All values are in ms. */
-const TIMING = { retry: 2_000, poll: 50, role: 60_000 } as const;
+/** All values are in ms. `promotion` is how long one call waits for its end. */
+const TIMING = { retry: 2_000, poll: 50, role: 60_000, promotion: 10_000 } as const;
 const IS_REPLICA = 'this is a replica site, so run this at the primary site';
 
 /** What a simulation replaces. */
@@ -42,7 +42,8 @@ export interface SiteOverrides extends Partial<Pick<SiteDependencies, 'clock' | 
 
 export class SiteService implements Controlled {
   readonly #deps: SiteDependencies;
-  readonly #seed: SiteOverrides['seed'];
+  readonly #seed: typeof seed;
+  readonly #promotion: PromotionKeeper;
   readonly #over = new AbortController();
   #role: PrimarySite | ReplicaSite | undefined;
   #problem: string | undefined;
@@ -59,10 +60,16 @@ export class SiteService implements Controlled {
       progress: (text) => void (this.#progress = text),
       warn: (text) => {
         log(text, 'warn');
+        this.#promotion.warn(text);
         for (const list of this.#warnings) list.push(text);
       },
     };
-    [this.#deps, this.#seed] = [{ work, log, clock, open, fence: new FenceKeeper(work) }, overrides.seed];
+    this.#deps = { work, log, clock, open, fence: new FenceKeeper(work) };
+    this.#promotion = new PromotionKeeper(this.#deps, () =>
+      this.#role instanceof ReplicaSite && !this.#role.isOver ? this.#role : undefined,
+    );
+    this.#seed = (request, seeding) =>
+      (overrides.seed ?? seed)({ ...request, onInexact: () => this.#promotion.noteInexact() }, seeding);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -72,6 +79,7 @@ export class SiteService implements Controlled {
     } = this.#deps;
     signal.addEventListener('abort', () => this.#over.abort());
     void fence.run();
+    void this.#promotion.run();
     // A staging copy has a life of its own.
     if ((installation.settings.pause ?? NOT_RESTORED_YET) !== NOT_RESTORED_YET)
       fence.open().catch(() => undefined);
@@ -104,7 +112,9 @@ export class SiteService implements Controlled {
     )
       return (this.#role = new PrimarySite(this.#deps, head)).run();
     log('this is a replica site');
-    const replica = (this.#role = new ReplicaSite(new ArchiveTail(archive, head), work, this.#seed));
+    const goal = () => (isOpen(this.#promotion.request) ? this.#promotion.request : undefined);
+    const replica = new ReplicaSite(new ArchiveTail(archive, head), work, this.#seed, goal);
+    this.#role = replica;
     await pollUntil(
       () =>
         fence.close().then(
@@ -113,6 +123,7 @@ export class SiteService implements Controlled {
         ),
       { interval: TIMING.retry, signal: work.signal },
     );
+    await this.#promotion.load();
     await replica.run();
     this.#role = undefined;
     return work.signal.aborted ? undefined : replica.tail.refresh();
@@ -132,8 +143,8 @@ export class SiteService implements Controlled {
 
   async #hasFollowed(): Promise<boolean> {
     const { work } = this.#deps;
-
-    const stored = await pollUntil(() => storedPosition(work).catch(() => undefined), {
+    const read = async () => positionOn(await siteServer(work), work);
+    const stored = await pollUntil(() => read().catch(() => undefined), {
       interval: TIMING.retry,
       signal: work.signal,
     });
@@ -196,11 +207,12 @@ export class SiteService implements Controlled {
     this.#warnings.add(warnings);
     try {
       await pollUntil(() => isKnown(), { interval: TIMING.poll, timeout: TIMING.role, signal: work.signal });
+      if (request.kind === 'promote') await this.#promote(request.order, work);
       const result =
-        request.kind === 'status'
+        request.kind === 'status' || request.kind === 'promote'
           ? {}
           : await this.#serve(request, this.#replica, work).finally(() => work.progress(''));
-      return { ...result, warnings, status: this.status() };
+      return { ...result, warnings, status: this.status(), promotion: this.#promotion.request };
     } finally {
       this.#warnings.delete(warnings);
     }
@@ -216,14 +228,15 @@ export class SiteService implements Controlled {
   }
 
   async #serve(
-    request: Exclude<SiteRequest, { kind: 'status' }>,
+    request: Exclude<SiteRequest, { kind: 'status' | 'promote' }>,
     site: ReplicaSite,
     work: Work,
   ): Promise<Omit<SiteResult, 'status'>> {
-    const { open, fence, log } = this.#deps;
+    const { open } = this.#deps;
     switch (request.kind) {
       case 'follow':
-        [site.rows.mayReplace, site.rows.divergence, site.goal] = [true, undefined, undefined];
+        await this.#promotion.cancel();
+        [site.rows.mayReplace, site.rows.divergence] = [true, undefined];
         await pollUntil(() => !isCatchingUp(this.status()), {
           interval: TIMING.poll,
           signal: work.signal,
@@ -235,24 +248,18 @@ export class SiteService implements Controlled {
         return (await import('./rehearsal.ts')).rehearsePromotion(site, work);
       case 'probe':
         return probeWrites(await open()).then(() => ({}));
-      case 'secrets':
-        return {
-          ...(await secretsAt(await open(request), await site.tail.refresh(), work)),
-          omitted: await omittedIn(site.tail.archive),
-        };
-      case 'release':
-        await new Promotion(site, await open(), request, work).demotePrimary();
-        return {
-          ...(await secretsAt(await open(), site.tail.head, work)),
-          isHeld: (await storedPosition(work)).isHeld,
-          isComplete: site.tail.head.site?.released === 'planned',
-        };
-      case 'promote':
-        await new Promotion(site, await open(), request, work).promote(request.holdsMigrations);
-        log('this is the primary site now');
-        await fence.open();
-        return {};
+      case 'inspect':
+        return { inspection: await inspectPrimary(site.tail, await open(request), work) };
     }
+  }
+
+  /** The request outlives the command, which only waits here. */
+  async #promote(order: PromotionOrder, { signal }: Work): Promise<void> {
+    const keeper = this.#promotion;
+    await keeper.load();
+    if (!keeper.has(order)) await keeper.submit(order);
+    const isSettled = (): boolean => !isOpen(keeper.request) || keeper.request.problem !== undefined;
+    await pollUntil(isSettled, { interval: TIMING.poll, timeout: TIMING.promotion, signal });
   }
 
   async checkedStatus(): Promise<BackupStatus> {
@@ -294,39 +301,4 @@ export class SiteService implements Controlled {
     if (this.#role instanceof PrimarySite) return this.#role.service;
     throw new OperationError(this.#problem ?? IS_REPLICA);
   }
-}
-
-async function storedPosition(work: Work): Promise<StoredPosition> {
-  return positionOn(await siteServer(work), work);
-}
-
-async function omittedIn(archive: Archive): Promise<string[]> {
-  return describeOmitted((await archive.bases()).at(-1)?.omitted ?? [], false);
-}
-
-/** Reads the primary site's secrets for the command that promotes a replica. Only that command may set them. */
-async function secretsAt(
-  archive: Archive,
-  head: Entry,
-  { installation }: Work,
-): Promise<Pick<SiteResult, 'state' | 'outdated' | 'writer'>> {
-  if (head.state === undefined) throw new OperationError('the archive has no secrets yet');
-  const state = await archive.readState(head.state).catch((error: unknown) => {
-    throw error instanceof WrongKey
-      ? new UserError(
-          "no key of this site opens the primary site's secrets. Run: holdfast site follow --key FILE",
-        )
-      : error;
-  });
-  const { secrets: own = {} } = await installation.readState();
-  const outdated = Object.entries(state.secrets ?? {}).map(
-    ([name, values]) =>
-      [
-        name,
-        Object.fromEntries(
-          Object.entries(values).filter(([key, value]) => (own[name]?.[key] ?? value) !== value),
-        ),
-      ] as const,
-  );
-  return { state, writer: head.writer, outdated: Object.fromEntries(outdated) };
 }

@@ -1,6 +1,7 @@
 /** Describes a site for `site status` and the dashboard. Pure. */
 import { duration, timeText, counted } from '../../base/format.ts';
 import type { SiteStatus } from '../report.ts';
+import type { StoredPromotion } from './requests.ts';
 
 /** Returns a label and a text for each fact. */
 export function siteFacts(
@@ -34,5 +35,17 @@ export function forcedLoss({ archivedUntil = 0, filesUntil, delay }: SiteStatus)
 
 export const SESSIONS_STAY = 'In-memory sessions do not move between sites.';
 
-/** A warning with these words makes a promotion inexact. */
-export const INEXACT = 'may have other values than at the primary site';
+export function describeBlockers(blockers: readonly string[]): string[] {
+  if (blockers.length === 0) return [];
+  return [
+    'This site could not serve after a promotion:',
+    ...blockers.map((text) => `- ${text.replaceAll('\n', '\n  ')}`),
+  ];
+}
+
+/** Describes a promotion that is under way or has failed. */
+export function describePromotion({ at, ended, problem }: StoredPromotion): string | undefined {
+  if (ended === undefined)
+    return `under way since ${timeText(at)}${problem === undefined ? '' : `, and trying again: ${problem}`}`;
+  return ended.reason && `failed at ${timeText(ended.at)}: ${ended.reason}`;
+}

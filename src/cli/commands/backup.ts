@@ -3,7 +3,7 @@ import type { BackupNowOptions, KeyOptions } from '../backup/backup.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { AddCommand } from '../command.ts';
 import { onCluster, ENVIRONMENT_ARGUMENT } from './define.ts';
-import type { FollowOptions, PromoteOptions } from '../backup/site.ts';
+import type { FollowOptions, PromoteOptions } from '../site/commands.ts';
 
 const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
 const COPY_LOGIN = ['--copy-login', 'on a cluster: as for deploy'] as const;
@@ -107,7 +107,7 @@ export function addSite(addCommand: AddCommand): void {
   add<FollowOptions>(
     'follow',
     'set up a replica site, which keeps applying the archive',
-    async (c, o) => (await import('../backup/site.ts')).siteFollow(o, c),
+    async (c, o) => (await import('../site/commands.ts')).siteFollow(o, c),
     { examples: ['site follow --from s3://backups/shop --key ~/shop-backup-key.txt'] },
   )
     .option('--from <location>', "the primary site's archive, which is backup.to here too")
@@ -116,12 +116,12 @@ export function addSite(addCommand: AddCommand): void {
     .option(...COPY_LOGIN)
     .option('--yes', 'do not ask');
   add('status', "show this site's role and lag, and what a promotion would lose", async (c, o) =>
-    (await import('../backup/site.ts')).siteStatus(o, c),
+    (await import('../site/commands.ts')).siteStatus(o, c),
   );
   add<PromoteOptions>(
     'promote',
     'make this replica the primary site',
-    async (c, o) => (await import('../backup/site.ts')).sitePromote(o, c),
+    async (c, o) => (await import('../site/commands.ts')).sitePromote(o, c),
     { examples: ['site promote', 'site promote --force'] },
   )
     .option('--force', 'do not wait for the primary site, and lose what it has not archived')

@@ -34,7 +34,7 @@ export function addDatabase(addCommand: AddCommand): void {
     'compare the definitions and rows of all servers, while the application writes',
     async (c, o) =>
       o.site === true
-        ? (await import('../backup/site.ts')).verifySite(o, c)
+        ? (await import('../site/commands.ts')).verifySite(o, c)
         : (await import('../database-verify.ts')).databaseVerify(o, c),
     { examples: ['database verify', 'database verify --repair'] },
   )

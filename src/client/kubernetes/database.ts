@@ -31,6 +31,7 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
       Promise.resolve(new ConfigMapLease({ client, namespace, name: namesOf(ref.name).database })),
     url: (request) => urlOf(request, app),
     access: async (request) => (await import('./database-access.ts')).clusterAccess(app, target, request),
+    migrationFiles: async () => (await import('./migration-set.ts')).clusterMigrationSet(app, target),
     async rerunMigrations() {
       await changeApp(client, ref, ({ metadata: { annotations = {} } }) =>
         ANNOTATIONS.migrated in annotations ? { annotations: { [ANNOTATIONS.migrated]: null } } : undefined,

@@ -4,6 +4,12 @@
  */
 import { RUN_ID } from '../../app/jobs/job-id.ts';
 import type { App, Service } from '../../app/model.ts';
+import {
+  HOLDFAST_USER,
+  OWN_SECURITY,
+  ownResources,
+} from '../../platform/kubernetes/objects/container-settings.ts';
+import { migrationFiles } from '../../platform/kubernetes/objects/injected-containers.ts';
 import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { labelsOf, selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import { jobSpec, type PodOptions } from '../../platform/kubernetes/objects/pod.ts';
@@ -31,6 +37,24 @@ export const HEARTBEAT = `while read -r line; do kill -USR1 1; [ "$line" != ${ST
 
 export function waitingPod(app: App, service: Service): PodOptions {
   return commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
+}
+
+/** Has the migration files of `image` in /migrations. That image need not have a shell, so `tools` provides one. */
+export function migrationFilesPod(image: string, tools: string, imagePullPolicy: string): PodOptions {
+  const container = {
+    name: CONTAINER,
+    image: tools,
+    imagePullPolicy,
+    command: ['/bin/sh', '-c', escaped(WAITING)],
+    volumeMounts: [{ name: 'migrations', mountPath: '/migrations', readOnly: true }],
+    resources: ownResources(10, 16 * 1024 ** 2, 64 * 1024 ** 2),
+    securityContext: OWN_SECURITY,
+  };
+  return {
+    ...migrationFiles({ image }, imagePullPolicy),
+    volumeOwner: { fsGroup: HOLDFAST_USER },
+    containers: [container],
+  };
 }
 
 export const VOLUME_PATH = '/holdfast-volume';

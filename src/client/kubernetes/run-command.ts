@@ -75,11 +75,11 @@ export async function runInClusterVolume(target: Target, request: VolumeCommand)
   );
 }
 
-function suffix(): string {
+export function suffix(): string {
   return randomBytes(4).toString('hex');
 }
 
-async function runInJob(
+export async function runInJob(
   client: KubeClient,
   manifest: Manifest,
   request: PodCommand,

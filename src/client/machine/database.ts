@@ -33,6 +33,13 @@ export function machineDatabase(
     leaseStore: () => Promise.resolve(new FileLeaseStore(leaseFolder(state))),
     url: (request) => urlOf(request, state, target),
     access: (request = {}) => accessOf(request, state, target),
+    async migrationFiles() {
+      const { app, folder } = await loadApp(target.app, target.cwd);
+      if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
+      return (await import('../../migration/files/source.ts')).readMigrations(
+        join(folder, app.migrations.path),
+      );
+    },
     rerunMigrations,
     holdMigrationCommand: () => Promise.resolve(),
     passwords: async (topology) => {

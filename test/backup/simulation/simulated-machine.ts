@@ -1,5 +1,7 @@
 /** An installation with its own disk and clocks. It runs the real backup process, and the archive's part of a real restore. */
-import { buffer } from 'node:stream/consumers';
+import assert from 'node:assert/strict';
+import { buffer, json } from 'node:stream/consumers';
+import { type ApplicationState, stateSchema } from '../../../src/backup/archive/application-state.ts';
 import { ArchiveClock, type MachineClocks } from '../../../src/backup/archive/archive-clock.ts';
 import { Archive, DamagedArchive } from '../../../src/backup/archive/archive.ts';
 import { endOf, History, type Route } from '../../../src/backup/archive/history.ts';
@@ -21,12 +23,13 @@ export const KEEP = 240_000;
 
 /** Encryption runs on other threads, and is tested elsewhere. */
 class PlainArchive extends Archive {
-  override async readState(): ReturnType<Archive['readState']> {
-    return { key: 'seed', generated: {}, checkpoints: {} };
+  override async readState(name: string): ReturnType<Archive['readState']> {
+    const content = (await this.store.read(name)) ?? assert.fail(`${name} is missing`);
+    return stateSchema.parse(await json(content));
   }
 
-  override async writeState(name: string): Promise<void> {
-    await this.store.create(name, Buffer.from('\n'));
+  override async writeState(name: string, state: ApplicationState): Promise<void> {
+    await this.store.create(name, Buffer.from(JSON.stringify(state)));
   }
 }
 

@@ -5,13 +5,19 @@ import { randomFrom, type Random } from '../../support/random.ts';
 import { History, endOf } from '../../../src/backup/archive/history.ts';
 import { replay, SimulatedMachine } from './simulated-machine.ts';
 import { VirtualTime, SimulatedProcess } from '../../simulation/virtual-time.ts';
-import type { SiteRequest, SiteResult } from '../../../src/backup/site/requests.ts';
+import {
+  isOpen,
+  type SiteRequest,
+  type SiteResult,
+  type StoredPromotion,
+} from '../../../src/backup/site/requests.ts';
 import { ArchiveClock } from '../../../src/backup/archive/archive-clock.ts';
 import { messageOf } from '../../../src/base/errors.ts';
 import { nextRestoreNumber } from '../../../src/backup/restore/restore-data.ts';
 import { SimulatedStore } from './simulated-store.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { positionAt } from '../../../src/backup/site/position.ts';
+import { REQUEST } from '../../../src/backup/site/handover.ts';
 import { SiteService } from '../../../src/backup/site/site-service.ts';
 import { readOnly, type ObjectStore } from '../../../src/backup/store/object-store.ts';
 
@@ -24,12 +30,19 @@ export const SITE_FAULTS = [
   'gap',
   'misdirected',
   'abandoned',
+  'granted late',
+  'changed',
 ] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
 class Site {
   readonly machine: SimulatedMachine;
   readonly store: SimulatedStore;
+  /** The value of the application's secret, and whether the ledger's checkpoints were set for the stored request. */
+  secret = 0;
+  hasCheckpoints = false;
+  #stored = 'null';
+  #orders = 0;
   readonly #time: VirtualTime;
   #running: { process: SimulatedProcess; service: SiteService } | undefined;
 
@@ -41,6 +54,23 @@ class Site {
     return this.#running?.service.status();
   }
 
+  get promotion(): StoredPromotion | undefined {
+    return (JSON.parse(this.#stored) as StoredPromotion | null) ?? undefined;
+  }
+
+  get takesWrites(): boolean {
+    return !this.machine.database.isClosed;
+  }
+
+  /** A process can be killed on either side of a local write too. */
+  async #change(change: () => void): Promise<void> {
+    this.store.onChange('local');
+    await sleep(1);
+    change();
+    this.store.onChange('local');
+    await sleep(1);
+  }
+
   start(store: ObjectStore = this.store): void {
     const {
       work: { installation },
@@ -49,7 +79,13 @@ class Site {
     } = this.machine;
     const [process, clock] = [new SimulatedProcess(), new ArchiveClock(clocks)];
     const settings = { ...installation.settings, site: {} };
-    const service = new SiteService({ ...installation, settings }, () => undefined, {
+    const promotion = {
+      read: async () => this.#stored,
+      write: (text: string) => this.#change(() => (this.#stored = text)),
+      setCheckpoints: () => this.#change(() => (this.hasCheckpoints = true)),
+    };
+    const readState = async () => ({ generated: { 'web.TOKEN': String(this.secret) }, checkpoints: {} });
+    const service = new SiteService({ ...installation, settings, promotion, readState }, () => undefined, {
       clock,
       open: async (source) => this.machine.open(source?.isReadOnly === true ? readOnly(store) : store, clock),
       async seed({ history, plan, keepsReplaced }, work) {
@@ -80,6 +116,10 @@ class Site {
     if (this.#running !== undefined) this.#running.process.isAlive = false;
   }
 
+  freeze(isFrozen: boolean): void {
+    this.#time.freeze(this.#running?.process ?? assert.fail(), isFrozen);
+  }
+
   /** Its database restarts too. */
   cutPower(): void {
     this.kill();
@@ -87,13 +127,12 @@ class Site {
   }
 
   /** Returns undefined if the request has failed, or the process was killed. */
-  async ask(request: SiteRequest): Promise<SiteResult | undefined> {
+  async ask(request: SiteRequest, signal = new AbortController().signal): Promise<SiteResult | undefined> {
     const { process, service } = this.#running ?? assert.fail();
     const outcome: (SiteResult | undefined)[] = [];
     this.#time.after(
       0,
-      async () =>
-        outcome.push(await service.site(request, new AbortController().signal).catch(() => undefined)),
+      async () => outcome.push(await service.site(request, signal).catch(() => undefined)),
       process,
     );
     for (const end = this.#time.now + 600_000; outcome.length === 0 && process.isAlive; await sleep(20))
@@ -101,10 +140,17 @@ class Site {
     return outcome[0];
   }
 
-  async promote(isForced: boolean): Promise<boolean> {
-    if (await this.ask({ kind: 'release', isForced }))
-      await this.ask({ kind: 'promote', isForced, holdsMigrations: false });
-    return this.status?.site?.role === 'primary';
+  /** The command is killed as soon as it has sent its request. Returns whether that was stored. */
+  async request(isForced: boolean): Promise<boolean> {
+    const { inspection } = (await this.ask({ kind: 'inspect', identities: [] })) ?? {};
+    if (inspection === undefined) return false;
+    const { turn, state } = inspection;
+    const id = `${this.machine.name} ${(this.#orders += 1)}`;
+    [this.secret, this.hasCheckpoints] = [Number(state?.generated['web.TOKEN']), false];
+    const checked = { secrets: inspection.checked.secrets };
+    const order = { id, isForced, turn, checked, holdsMigrations: false, hasLedger: true };
+    await this.ask({ kind: 'promote', order }, AbortSignal.abort());
+    return this.promotion?.id === id;
   }
 }
 
@@ -125,7 +171,7 @@ export class SitesStory {
     [this.#primary, this.#replica] = [site('east'), site('west')];
   }
 
-  static async run(seed: number, faults: readonly SiteFault[]): Promise<void> {
+  static async run(seed: number, faults: readonly (SiteFault | 'killed at each step')[]): Promise<void> {
     using time = new VirtualTime();
     const story = new SitesStory(time, seed);
     let outcome: { error?: unknown } | undefined;
@@ -154,7 +200,7 @@ export class SitesStory {
     }
   }
 
-  async #live(faults: readonly SiteFault[]): Promise<void> {
+  async #live(faults: readonly (SiteFault | 'killed at each step')[]): Promise<void> {
     this.#primary.start();
     await this.#until(() => this.#primary.status?.state === 'ready');
     this.#replica.start();
@@ -165,11 +211,11 @@ export class SitesStory {
     }
   }
 
-  async #until(isSo: () => boolean | Promise<boolean>): Promise<void> {
-    for (const end = this.#time.now + 300_000; !(await isSo()); await sleep(500))
+  async #until(isSo: () => boolean | Promise<boolean>, interval = 500): Promise<void> {
+    for (const end = this.#time.now + 300_000; !(await isSo()); await sleep(interval))
       assert.ok(
         this.#time.now < end,
-        `it stays ${JSON.stringify([this.#primary.status, this.#replica.status])}`,
+        `it stays ${JSON.stringify([this.#primary, this.#replica].map(({ status, promotion }) => [status, promotion]))}`,
       );
   }
 
@@ -194,16 +240,43 @@ export class SitesStory {
     assert.deepEqual(restored.slice(0, rows.length), rows, 'a restore has other rows');
   }
 
+  /** Waits, without any command, until the request has ended and one site takes writes. Returns whether that is the former replica. */
+  async #outcome(): Promise<boolean> {
+    const [former, next] = [this.#primary, this.#replica];
+    const hasSucceeded = (): boolean => next.promotion?.ended?.reason === undefined;
+    await this.#until(() => !isOpen(next.promotion) && (hasSucceeded() ? next : former).takesWrites);
+    if (!hasSucceeded()) return false;
+    assert.ok(next.hasCheckpoints, 'the ledger starts without its checkpoints');
+    [this.#primary, this.#replica] = [next, former];
+    return true;
+  }
+
   async #promote(isForced: boolean): Promise<void> {
-    await this.#until(() => this.#replica.promote(isForced));
-    [this.#primary, this.#replica] = [this.#replica, this.#primary];
+    await this.#until(async () => (await this.#replica.request(isForced)) && this.#outcome());
   }
 
   planned(): Promise<void> {
     return this.#promote(false);
   }
 
-  /** One of the two is hit at one of its next changes of the store, or shortly after. */
+  /**
+   * Hits a site at one of its next changes during a planned promotion, and restarts it.
+   * @returns whether the promotion had that many
+   */
+  async #hit(victim: Site, step: number, harm: () => void, downtime: number): Promise<boolean> {
+    let left = step;
+    victim.store.onChange = () => void (left-- === 0 && harm());
+    const isStored = await this.#replica.request(false);
+    await this.#until(() => left < 0 || !isOpen(this.#replica.promotion));
+    const wasHit = left < 0;
+    left = -1;
+    await sleep(downtime);
+    victim.store.state = 'up';
+    victim.start();
+    if (isStored) await this.#outcome();
+    return wasHit;
+  }
+
   async interrupted(): Promise<void> {
     const victim = this.#random.pick([this.#primary, this.#replica]);
     const harm = this.#random.pick([
@@ -212,12 +285,48 @@ export class SitesStory {
       () => void (victim.store.state = 'away'),
       () => void (victim.store.state = 'lossy'),
     ]);
-    let left = Math.floor(14 * this.#random.next());
-    victim.store.onChange = () => void (left-- === 0 && harm());
-    await this.#replica.promote(false);
-    [victim.store.state, left] = ['up', -1];
-    victim.start();
+    await this.#hit(
+      victim,
+      Math.floor(16 * this.#random.next()),
+      harm,
+      this.#random.pick([0, 5_000, 70_000]),
+    );
+  }
+
+  /** A restart alone fails no request that has been stored. */
+  async 'killed at each step'(): Promise<void> {
+    for (const role of ['replica', 'primary'])
+      for (let [step, wasHit] = [0, true]; wasHit; step += 1) {
+        const [next, victim] = [this.#replica, role === 'replica' ? this.#replica : this.#primary];
+        wasHit = await this.#hit(victim, step, () => victim.kill(), 0);
+        assert.equal(next.promotion?.ended?.reason, undefined, `the ${role} was killed at step ${step}`);
+        await this.#until(() => this.#replica.status?.site?.state === 'following');
+      }
+  }
+
+  /** The primary site hangs just before its release, until the replica has given up. */
+  async 'granted late'(): Promise<void> {
+    const [former, next] = [this.#primary, this.#replica];
+    former.store.onChange = () => void (former.machine.database.data.position && former.freeze(true));
+    assert.ok(await next.request(false));
+    await this.#until(() => !isOpen(next.promotion));
+    assert.match(next.promotion?.ended?.reason ?? '', /does not respond/);
+    former.store.onChange = () => undefined;
+    former.freeze(false);
+    await this.#until(() => next.takesWrites);
+    assert.ok(await this.#outcome());
+  }
+
+  /** A secret is set after the replica has adopted the secrets, too late for it to notice by itself. */
+  async changed(): Promise<void> {
+    const [former, next] = [this.#primary, this.#replica];
+    assert.ok(await next.request(false));
+    await this.#until(() => this.#objects.has(REQUEST), 5);
+    former.secret += 1;
+    assert.equal(await this.#outcome(), false, 'a site was promoted with outdated secrets');
+    assert.equal(next.promotion?.ended?.isOutdated, true);
     await this.#promote(false);
+    assert.equal(next.secret, former.secret);
   }
 
   async lost(): Promise<void> {
@@ -282,12 +391,23 @@ export class SitesStory {
     this.#replica.start();
   }
 
-  /** The command is killed between its steps, and is run at the former primary site instead. */
+  /** The replica is lost after the primary site has stopped for it, so that one is promoted again. */
   async abandoned(): Promise<void> {
-    assert.ok(await this.#replica.ask({ kind: 'release', isForced: false }));
-    await sleep(35_000);
-    assert.match(this.#primary.status?.problem ?? '', /no site takes writes.*holdfast site promote$/);
-    assert.ok(await this.#primary.promote(false));
+    const [former, next] = [this.#primary, this.#replica];
+    next.store.onChange = () => void (former.takesWrites || next.kill());
+    assert.ok(await next.request(false));
+    await sleep(45_000);
+    assert.match(former.status?.problem ?? '', /no site takes writes.*holdfast site promote$/);
+    next.store.onChange = () => undefined;
+    assert.ok(await former.request(false));
+    await this.#until(() => former.takesWrites);
+    next.start();
+    await sleep(5_000);
+    assert.match(
+      next.promotion?.ended?.reason ?? '',
+      /another site has been promoted/,
+      'the request is left open',
+    );
   }
 
   async gap(): Promise<void> {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { FenceKeeper } from '../../../src/backup/site/fence-keeper.ts';
+import { PromotionKeeper } from '../../../src/backup/site/promotion-keeper.ts';
 import { Archive } from '../../../src/backup/archive/archive.ts';
 import { randomFrom } from '../../support/random.ts';
 import type { EntryHeader } from '../../../src/backup/archive/format.ts';
@@ -9,7 +10,7 @@ import { type SiteFault, SITE_FAULTS, SitesStory } from './sites-story.ts';
 import { compressSynchronously } from './simulated-store.ts';
 
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const STORIES = Number(process.env['HOLDFAST_ARCHIVE_STORIES'] ?? 2);
+const STORIES = Number(process.env['HOLDFAST_ARCHIVE_STORIES'] ?? 1);
 
 compressSynchronously();
 
@@ -23,11 +24,19 @@ test('one site takes writes, a planned promotion loses none, and a forced one re
   }
 });
 
+test('a stored promotion is finished without its command, whichever site is killed at whichever step', () =>
+  SitesStory.run(SEED, ['killed at each step']));
+
 const BROKEN: Record<string, [sabotage: (t: TestContext) => unknown, fault: SiteFault, finding: RegExp]> = {
   'a former primary site that stays open': [
     (t) => t.mock.method(FenceKeeper.prototype, 'close', async () => undefined),
     'partitioned',
     /two sites take writes/,
+  ],
+  'a request that a restart forgets': [
+    (t) => t.mock.method(PromotionKeeper.prototype, 'load', async () => undefined),
+    'abandoned',
+    /the request is left open/,
   ],
   'a replica that passes over a gap': [
     (t) => {

@@ -14,6 +14,8 @@ import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { inClusterConnection } from '../../../kube/config/connection.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { replaceAll } from '../../../ledger/checkpoint-store.ts';
+import { clusterCheckpoints } from '../ledger-checkpoints.ts';
 import {
   AGENT_CERTIFICATE,
   BACKUP_FOLDERS,
@@ -28,6 +30,7 @@ import { PodReports } from './pod-reports.ts';
 import { PodVolumes } from './pod-volumes.ts';
 
 const CLAIM_KEY = 'claim.json';
+const PROMOTION_KEY = 'promotion.json';
 
 export async function podClient(env: Environment): Promise<KubeClient> {
   return new KubeClient(await inClusterConnection(env), {
@@ -47,7 +50,7 @@ export function podInstallation(
   client: KubeClient,
 ): PodInstallation {
   const mounted = (name: string): string => join(BACKUP_FOLDERS.mounts, name);
-  const { database } = namesOf(settings.app);
+  const { database, ledger } = namesOf(settings.app);
   const certificate = (): Promise<string | undefined> => groupCertificate(mounted('certificate'));
   const servers: BackupServer[] = textIn(env, SERVERS_VARIABLE)
     .split(' ')
@@ -65,7 +68,13 @@ export function podInstallation(
     isLocal: false,
     volumes: new PodVolumes(client, settings, () => groupCertificate(mounted(AGENT_CERTIFICATE))),
     writer: () => Promise.resolve(textIn(env, WRITER_VARIABLE)),
-    claim: podClaim(client, settings.app),
+    // Pods move between nodes all the time, so the claim names no host.
+    claim: { ...storedText(client, settings.app, CLAIM_KEY), host: () => Promise.resolve(undefined) },
+    promotion: {
+      ...storedText(client, settings.app, PROMOTION_KEY),
+      setCheckpoints: (notes) =>
+        replaceAll(clusterCheckpoints(client, { namespace: client.namespace, name: ledger }), notes),
+    },
     seed: () => readIfThere(mounted('backup/key')),
     // The pod does not start without its volume.
     withLocation: (open) => open(),
@@ -118,20 +127,16 @@ async function userSecrets(): Promise<UserSecrets> {
   );
 }
 
-/**
- * Keeps the backup pod's claim to the archive in its ConfigMap, which a clone of the whole cluster has only as it was.
- */
-function podClaim(client: KubeClient, app: string): ClaimStore {
+/** Keeps a text in the backup's ConfigMap, which outlives the pod, and which a clone of the whole cluster has only as it was. */
+function storedText(client: KubeClient, app: string, key: string): Pick<ClaimStore, 'read' | 'write'> {
   const ref = { namespace: client.namespace, name: namesOf(app).backup };
   return {
     // The controller can grant only permissions that it has, and it gets no single objects.
     async read() {
       const selector = { namespace: ref.namespace, fieldSelector: `metadata.name=${ref.name}` };
-      return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items[0]?.data?.[CLAIM_KEY];
+      return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items[0]?.data?.[key];
     },
     write: async (text) =>
-      void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [CLAIM_KEY]: text } })),
-    // Pods move between nodes all the time.
-    host: () => Promise.resolve(undefined),
+      void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [key]: text } })),
   };
 }

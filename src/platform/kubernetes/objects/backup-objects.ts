@@ -99,11 +99,9 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
   const name = namesOf(app.name).backup;
   const kept = { namespace, labels: labelsOf(app.name, 'backup') };
   const about: ManifestMeta = { ...kept, ...defined({ owner }) };
-  const verbs = ['patch', 'list'];
-  const rules = [
-    { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs },
-    ...siteRules(app),
-  ];
+  // A planned promotion reads the ledger's checkpoints sooner than a mount shows them, and sets them at the new site.
+  const resourceNames = backup.site === undefined ? [name] : [name, namesOf(app.name).ledger];
+  const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames, verbs: ['patch', 'list'] }];
   const annotations = backup.serviceAccountAnnotations;
   const objects = [
     // The pod writes its report here, its claim to the archive, and its requests for volume agents.
@@ -138,23 +136,6 @@ function agentCertificate({ app, secret, certificate }: BackupInput, about: Mani
   const name = agentCertificateName(app.name);
   const value = secret(name)?.data?.[GROUP_CERTIFICATE] ?? Buffer.from(certificate()).toString('base64');
   return [manifest('v1 Secret', name, about, { type: 'Opaque', data: { [GROUP_CERTIFICATE]: value } })];
-}
-
-/** A mounted ConfigMap lags by a minute, and a planned promotion needs the checkpoint of every log. */
-function siteRules({
-  name,
-  backup,
-}: App): Record<'apiGroups' | 'resources' | 'resourceNames' | 'verbs', string[]>[] {
-  return backup?.site === undefined
-    ? []
-    : [
-        {
-          apiGroups: [''],
-          resources: ['configmaps'],
-          resourceNames: [namesOf(name).ledger],
-          verbs: ['list'],
-        },
-      ];
 }
 
 function volumeBytes({ volumes = [], services }: App): number {

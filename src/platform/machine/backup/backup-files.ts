@@ -15,6 +15,8 @@ export interface BackupFiles {
   readonly writer: string;
   /** What tells this installation from its clones. */
   readonly claim: string;
+  /** The last request for a promotion. */
+  readonly promotion: string;
   /** The location that this installation last wrote to. */
   readonly location: string;
   /** In a staging copy: the location of the original's archive. */
@@ -31,6 +33,7 @@ export function backupFiles({ root, sockets }: StateFolder): BackupFiles {
     report: join(folder, 'report.json'),
     writer: join(folder, 'writer'),
     claim: join(folder, 'claim.json'),
+    promotion: join(folder, 'promotion.json'),
     location: join(folder, 'location'),
     original: join(folder, 'original'),
     stopped: join(folder, 'stopped.json'),

@@ -23,6 +23,9 @@ import type { BackupServer } from '../../../database/backup/backup-server.ts';
 import { LocalServer, SINGLE_SERVER } from '../../../database/backup/local-server.ts';
 import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { connectionUrl } from '../../../database/connection-url.ts';
+import { checkpointFolder } from '../../../ledger/checkpoint-folder.ts';
+import { replaceAll } from '../../../ledger/checkpoint-store.ts';
+import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { isAgentRecord } from '../database/member-processes.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';
 import {
@@ -85,6 +88,11 @@ export function machineInstallation(
       read: () => readIfThere(files.claim),
       write: (text) => writeFileSafely(files.claim, text),
       host: async () => ({ boot: bootId(), device: String((await stat(state.root)).dev) }),
+    },
+    promotion: {
+      read: () => readIfThere(files.promotion),
+      write: (text) => writeFileSafely(files.promotion, text),
+      setCheckpoints: (notes) => replaceAll(checkpointFolder(ledgerFiles(state).checkpoints), notes),
     },
     seed: () => readIfThere(join(state.generated, KEY_SEED)),
     formerSeeds: () => formerSeeds(state),

@@ -1,28 +1,37 @@
 /** `holdfast site follow`, `status` and `promote`, and the comparison of a replica site. */
-import { forcedLoss, SESSIONS_STAY, siteFacts } from '../../backup/site/site-text.ts';
 import {
-  planFollow,
-  compareSite,
+  describeBlockers,
+  describePromotion,
+  forcedLoss,
+  SESSIONS_STAY,
+  siteFacts,
+} from '../../backup/site/site-text.ts';
+import {
+  OutdatedPromotion,
   type PlannedPromotion,
   planPromotion,
   type Promoted,
-  siteRequest,
+} from '../../client/site/promotion.ts';
+import {
   beginFollowing,
-} from '../../client/backup/site.ts';
+  compareSite,
+  planFollow,
+  type SiteReport,
+  siteReport,
+} from '../../client/site/replica.ts';
 import { type CommandContext, type CommonOptions, targetOf } from '../command.ts';
 import { timeText, counted } from '../../base/format.ts';
-import type { BackupStatus } from '../../backup/report.ts';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { StepProgress } from '../display/step-progress.ts';
-import { requireConsent, heldNote, type RestoreOptions, start } from './restore.ts';
+import { requireConsent, heldNote, type RestoreOptions, start } from '../backup/restore.ts';
 import { printJson, print } from '../display/output.ts';
 import { connect } from '../../client/connect.ts';
-import { readIdentities, type KeyOptions } from './backup.ts';
+import { readIdentities, type KeyOptions } from '../backup/backup.ts';
 import { withTargetFlags } from '../../base/advice.ts';
 import { targetFlags } from '../../client/problems.ts';
 import { BUCKET_URLS, LOCATION_PATTERN } from '../../app/backup-location.ts';
-import { followRestore } from './follow-restore.ts';
-import { describePlan } from './describe-restore.ts';
+import { followRestore } from '../backup/follow-restore.ts';
+import { describePlan } from '../backup/describe-restore.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 
 export type FollowOptions = KeyOptions & Pick<RestoreOptions, 'from' | 'registry' | 'copyLogin' | 'yes'>;
@@ -55,54 +64,79 @@ export async function siteFollow(options: FollowOptions, context: CommandContext
   if (started !== 0) return started;
   const status = await beginFollowing(target, progress.show);
   progress.pause();
-  return showStatus(status, options, context);
+  return showStatus({ status, blockers: [], awaitsJournal: false }, options, context);
 }
 
-/** @returns 0 for a primary site whose backups work, and for a replica that follows */
+/** @returns 0 for a primary site whose backups work, and for a replica that follows and could take over */
 export async function siteStatus(options: CommonOptions, context: CommandContext): Promise<number> {
-  const target = targetOf(options, context);
-  const { status } = await siteRequest(await (await connect(target)).backup(), { kind: 'status' }, target);
-  return showStatus(status, options, context);
+  return showStatus(await siteReport(targetOf(options, context)), options, context);
 }
 
-function showStatus(
-  { site = { role: 'unknown' }, state, problem, progress }: BackupStatus,
-  options: CommonOptions,
-  context: CommandContext,
-): number {
+function showStatus(report: SiteReport, options: CommonOptions, context: CommandContext): number {
+  const { status, blockers } = report;
+  const { site = { role: 'unknown' }, state, problem, progress } = status;
+  const promotion = report.promotion && describePromotion(report.promotion);
+  const facts = [...siteFacts(site, Date.now()), ...(promotion ? [['promotion', promotion] as const] : [])];
   const lines = [
     ...[problem, progress].filter((text) => text !== undefined),
-    ...siteFacts(site, Date.now()).map(([label, text]) => `${label.padEnd(9)} ${text}`),
-    ...(site.state === 'following'
-      ? ['', `A planned promotion loses nothing that is backed up. ${SESSIONS_STAY}`, forcedLoss(site)]
-      : []),
+    ...facts.map(([label, text]) => `${label.padEnd(9)} ${text}`),
+    ...(site.state === 'following' ? ['', ...outlook(report), forcedLoss(site)] : []),
   ];
-  if (options.json === true) printJson(context, { ...site, ready: state === 'ready', problem });
+  const ready = state === 'ready' && blockers.length === 0;
+  if (options.json === true) printJson(context, { ...site, ready, problem, blockers, promotion });
   else print(context, withTargetFlags(lines.join('\n'), targetFlags(options)));
-  return state === 'ready' ? 0 : EXIT_FAILED;
+  return ready ? 0 : EXIT_FAILED;
 }
 
+function outlook({ blockers, awaitsJournal }: SiteReport): string[] {
+  if (blockers.length > 0) return describeBlockers(blockers);
+  return [
+    `A planned promotion loses nothing that is backed up. ${SESSIONS_STAY}`,
+    ...(awaitsJournal
+      ? ["It compares the migration files once this site has applied the primary site's last migration."]
+      : []),
+  ];
+}
+
+/** @returns 0 once this site serves */
 export async function sitePromote(options: PromoteOptions, context: CommandContext): Promise<number> {
-  const { json, force: isForced = false, ...where } = options;
+  const { json, force: _, ...where } = options;
   const output = json === true ? { ...context, stdout: context.stderr } : context;
-  const to = earlierPoint(options);
-  using progress = new StepProgress(context);
-  const planned = await planPromotion(
-    progress.targetOf(options),
-    { identities: await readIdentities(options, context), isForced, to },
-    progress.show,
-  );
-  progress.pause();
-  if (planned !== undefined) await announce(planned, options, output);
-  const promoted = await planned?.apply();
-  progress.pause();
+  const promoted = await promote(options, output);
   print(
     output,
     promoted === undefined ? 'This is the primary site already.' : describePromoted(promoted, options),
   );
   if (json === true) printJson(context, { promoted: promoted !== undefined, ...promoted });
-  const started = await followRestore(where, output, 0);
-  return promoted?.inexact === true ? EXIT_FAILED : started;
+  // An interruption ends the waiting without a failure, but this site does not serve yet.
+  if ((await followRestore(where, output, 0)) !== 0 || context.interrupted.aborted) return EXIT_FAILED;
+  print(output, 'This site serves. Point your DNS here.');
+  return promoted?.inexact === true ? EXIT_FAILED : 0;
+}
+
+/** A primary site that keeps changing, as during a backfill, is not waited for. */
+const MOST_PLANS = 4;
+
+/** Returns undefined if this is the primary site already. */
+async function promote(options: PromoteOptions, context: CommandContext): Promise<Promoted | undefined> {
+  const [to, isForced] = [earlierPoint(options), options.force === true];
+  const request = { identities: await readIdentities(options, context), isForced, to };
+  using progress = new StepProgress(context);
+  const target = progress.targetOf(options);
+  let agreed: string | undefined;
+  for (let plans = 1; ; plans += 1) {
+    const planned = await planPromotion(target, request, progress.show);
+    if (planned === undefined) return undefined;
+    progress.pause();
+    if (planned.caveats.join() !== agreed) await announce(planned, options, context);
+    agreed = planned.caveats.join();
+    try {
+      return await planned.apply();
+    } catch (error) {
+      if (!(error instanceof OutdatedPromotion) || plans === MOST_PLANS) throw error;
+      target.notify(`Checking again, because ${error.message}.`);
+    }
+  }
 }
 
 function earlierPoint(options: PromoteOptions): RestoreTarget | undefined {
@@ -111,10 +145,15 @@ function earlierPoint(options: PromoteOptions): RestoreTarget | undefined {
 }
 
 async function announce(
-  { status: { site }, plan, caveats }: PlannedPromotion,
+  { status: { site }, isUnderWay, plan, caveats }: PlannedPromotion,
   { force, yes }: PromoteOptions,
   context: CommandContext,
 ): Promise<void> {
+  if (isUnderWay)
+    return print(
+      context,
+      `Following the promotion${plan ? ` to ${timeText(plan.time)}` : ''} that is under way.`,
+    );
   const losses = [
     ...caveats,
     ...(plan === undefined ? [] : describePlan(plan, false)),
@@ -131,7 +170,7 @@ function describePromoted(
   options: PromoteOptions,
 ): string {
   return [
-    `This is the primary site now, with ${lossless ? 'every write of the former one' : `the data of ${timeText(time)}`}. Point your DNS here.`,
+    `This is the primary site now, with ${lossless ? 'every write of the former one' : `the data of ${timeText(time)}`}.`,
     ...(newLedgerOrigins
       ? ["The ledger's logs continue under new origins, because later receipts may be lost."]
       : []),

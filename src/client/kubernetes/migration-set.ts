@@ -1,0 +1,62 @@
+/** Reads the migration files that an App's Job would apply. */
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { OperationError } from '../../base/errors.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { MigrationSet } from '../../migration/files/migration-set.ts';
+import { parseMigrations, type SourceFile } from '../../migration/files/source.ts';
+import { migrationSource } from '../../platform/kubernetes/objects/application-objects.ts';
+import type { AppObject, ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Target } from '../app-client.ts';
+import { readApp } from './app-access.ts';
+import { backupPod } from './backup.ts';
+import type { ClusterApp } from './connection.ts';
+import { migrationFilesPod, oneOffJob } from './one-off-job.ts';
+import { runInJob, suffix } from './run-command.ts';
+
+/** Prints two lines for each file that a migrator reads: its path, and its content in base64. */
+const PRINT_FILES = `cd /migrations && find -L . -mindepth 1 \\( -name '.*' -o -name node_modules \\) -prune -o -type f \\( -iname '*.sql' -o -iname '*.sql.conf' -o -path ./flyway.conf \\) -printf '%P\\n' -exec base64 -w0 {} \\; -printf '\\n'`;
+
+export async function clusterMigrationSet(
+  cluster: ClusterApp,
+  target: Target,
+): Promise<MigrationSet | undefined> {
+  const object = await readApp(cluster.client, cluster.ref);
+  const app = appFromData(object.spec);
+  const source = migrationSource(app);
+  if (source === undefined) return undefined;
+  return 'image' in source
+    ? parseMigrations(source.image, await filesInImage({ cluster, object, app, ...source }, target))
+    : parseMigrations(source.configMap, await filesInMap(cluster, source.configMap));
+}
+
+async function filesInMap({ client, ref }: ClusterApp, name: string): Promise<SourceFile[]> {
+  const map = await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, { ...ref, name });
+  if (map === undefined) throw new OperationError(`the ConfigMap ${name} is missing. Run: holdfast deploy`);
+  return Object.entries(map.data ?? {})
+    .filter(([file]) => /^[^.].*\.(sql|conf)$/i.test(file))
+    .map(([file, content]) => ({ file, content: Buffer.from(content) }));
+}
+
+async function filesInImage(
+  { cluster, object, app, image }: { cluster: ClusterApp; object: AppObject; app: App; image: string },
+  target: Target,
+): Promise<SourceFile[]> {
+  const [own] = (await backupPod(cluster)).spec.containers ?? [];
+  const [tools, pullPolicy] = [String(own?.image), String(valueAt(own, 'imagePullPolicy'))];
+  const job = oneOffJob(object, app, migrationFilesPod(image, tools, pullPolicy), suffix());
+  const streams = { stdout: new PassThrough(), stderr: new PassThrough() };
+  const [printed, errors] = [text(streams.stdout), text(streams.stderr)];
+  const request = { command: ['sh', '-c', PRINT_FILES], streams: () => streams };
+  const code = await runInJob(cluster.client, job, request, target).finally(() =>
+    Object.values(streams).map((stream) => stream.end()),
+  );
+  if (code !== 0) throw new OperationError(`the files of ${image} cannot be read: ${await errors}`);
+  return [...(await printed).matchAll(/(.+)\n(.*)\n/g)].map(([, file = '', content = '']) => ({
+    file,
+    content: Buffer.from(content, 'base64'),
+  }));
+}

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MigrationPhase } from '../../migration/files/migration-set.ts';
+import type { FileState, FileStatus } from '../../migration/plan.ts';
+import { journalBlockers } from './blockers.ts';
+
+function blockersOf(files: readonly [FileState, MigrationPhase?][], isHeld = false): string {
+  const statuses = files.map(([state, phase = 'expand'], index): FileStatus => {
+    const version = String(index + 1);
+    return { version, name: 'x', file: `V${version}__x.sql`, phase, state, applied: 0, problem: state };
+  });
+  return journalBlockers(statuses, isHeld).join('\n');
+}
+
+test('a replica may be one compatible release behind or ahead, or lack only a contract', () => {
+  for (const state of ['applied', 'ahead', 'pending'] as const)
+    assert.equal(blockersOf([['applied'], [state]]), '', state);
+  for (const state of ['pending', 'failed', 'unfinished'] as const)
+    assert.equal(blockersOf([['applied'], [state, 'contract']], true), '', state);
+});
+
+test('whatever would hold the migrations after a promotion is a blocker, with its fix', () => {
+  assert.match(blockersOf([['missing']]), /missing\. Release the primary site's version here/);
+  assert.match(blockersOf([['changed', 'contract']]), /changed\. Release/);
+  assert.match(blockersOf([['applied'], ['failed']]), /V2__x.sql has failed at the primary site/);
+  assert.match(blockersOf([['unfinished', 'backfill']]), /has not finished/);
+  assert.match(blockersOf([['pending']], true), /holdfast migrate resume/);
+  assert.match(blockersOf([['pending', 'contract'], ['pending']]), /V2__x.sql comes after the contract/);
+});

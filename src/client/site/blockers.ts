@@ -1,0 +1,138 @@
+/**
+ * Finds what would keep a replica from serving once it is promoted. A planned promotion stops the primary site first, so this has to
+ * be known before. `site promote`, `site status` and the drill all ask here.
+ */
+import { tmpdir } from 'node:os';
+import { hasSecret } from '../../backup/find-state.ts';
+import type { Inspection } from '../../backup/site/requests.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { InvalidMigrations } from '../../migration/migration-failure.ts';
+import { migrationStatus } from '../../migration/migration-status.ts';
+import type { FileStatus } from '../../migration/plan.ts';
+import { previewMigrations } from '../../migration/preview.ts';
+import { divideByContract } from '../../migration/release-phase.ts';
+import type { AppClient, Target } from '../app-client.ts';
+import type { App } from '../../app/model.ts';
+import { missingSecrets } from '../backup/saved-secrets.ts';
+import { connectSecrets } from '../connect.ts';
+import { describeProblems, targetFlags } from '../problems.ts';
+
+export interface Replica {
+  readonly target: Target;
+  readonly client: AppClient;
+  readonly app: App;
+  readonly inspection: Inspection;
+  /** The promotion goes back to a journal that this site does not have, and holds the migrations. */
+  readonly undoesMigration?: boolean;
+}
+
+const SAME_VERSION = "Release the primary site's version here too";
+const HELD =
+  'a restore has put a hold on the migrations. End it at the primary site: holdfast migrate resume';
+
+/** Returns one text for each blocker, with its fix. A check that cannot be made is a blocker too. */
+export async function promotionBlockers(replica: Replica): Promise<string[]> {
+  const checks = {
+    release: releaseBlockers,
+    secrets: secretBlockers,
+    ledger: ledgerBlockers,
+    migrations: migrationBlockers,
+  };
+  const found = Object.entries(checks).map(([name, check]) =>
+    check(replica).catch((error: unknown) =>
+      error instanceof InvalidMigrations
+        ? error.message
+        : `its ${name} could not be checked: ${messageOf(error)}`,
+    ),
+  );
+  return [...replica.inspection.unknownVolumes, ...(await Promise.all(found)).flat()];
+}
+
+async function releaseBlockers({ client }: Replica): Promise<string[]> {
+  const status = await client.status();
+  if (status === undefined) return ['its controller has not reported yet. See: holdfast status'];
+  return canStartServices(status) ? [] : [status.problem ?? describeProblems(status)];
+}
+
+function canStartServices({ state, problem, database, router }: AppStatus): boolean {
+  return (
+    state !== 'failing' && problem === undefined && database.state === 'ready' && router.state === 'ready'
+  );
+}
+
+/** Without a key nothing is known of the archive's secrets. The promotion itself insists on one. */
+async function secretBlockers({ target, app, inspection: { state } }: Replica): Promise<string[]> {
+  if (state === undefined) return [];
+  return (await missingSecrets(await connectSecrets(target), app))
+    .filter((one) => !hasSecret(state.secrets, one))
+    .map(
+      ({ secret, key }) =>
+        `the secret ${secret} is neither here nor in the archive, so set it: holdfast secret set ${secret} ${key ?? 'KEY'}${targetFlags(target)}`,
+    );
+}
+
+async function ledgerBlockers({ client, app, inspection }: Replica): Promise<string[]> {
+  if (app.ledger === undefined) return [];
+  const logs = Object.keys(inspection.state?.checkpoints ?? {}).length;
+  const { mostLogs = Infinity } = (await (await client.ledger()).checkpoints()) ?? {};
+  return logs > mostLogs
+    ? [`the ledger has ${logs} logs, and this site has room for ${mostLogs}. Promote a site on a machine`]
+    : [];
+}
+
+/** A promotion that finds a newer journal when it has caught up is outdated, and is checked again. */
+async function migrationBlockers({
+  target,
+  client,
+  app,
+  inspection,
+  undoesMigration,
+}: Replica): Promise<string[]> {
+  if (app.migrations === undefined || inspection.awaits !== undefined || undoesMigration === true) return [];
+  const database = await client.database();
+  const set = await database.migrationFiles();
+  if (set === undefined) return inspection.isHeld && app.migrations.run !== undefined ? [HELD] : [];
+  await using access = await database.access();
+  const run = { url: access.url, set, signal: target.interrupted };
+  const { files } = await migrationStatus(run);
+  const blockers = journalBlockers(files, inspection.isHeld);
+  if (blockers.length > 0 || !files.some(isDue)) return blockers;
+  const shadow = { temporary: tmpdir(), searchPath: target.env['PATH'] ?? '' };
+  const { statements } = await previewMigrations({ ...run, shadow });
+  return statements
+    .filter(
+      ({ phase, changes, error }) => phase !== 'contract' && changes === undefined && error !== undefined,
+    )
+    .map(
+      ({ file, line, error }) =>
+        `${file}:${line} fails in a dry run (${error}). Correct it, or release it at the primary site first`,
+    );
+}
+
+/** Compares this site's files with the primary site's journal. Pure. */
+export function journalBlockers(files: readonly FileStatus[], isHeld: boolean): string[] {
+  const mismatches = files.filter(({ state }) => state === 'changed' || state === 'missing');
+  if (mismatches.length > 0)
+    return mismatches.map(
+      ({ problem }) => `its migrations are not those of the primary site: ${problem}. ${SAME_VERSION}`,
+    );
+  const unfinished = files.find((file) => isDue(file) && file.state !== 'pending');
+  if (unfinished !== undefined)
+    return [
+      `${unfinished.file} ${unfinished.state === 'failed' ? 'has failed' : 'has not finished'} at the primary site. Complete that release there, and release the same version here`,
+    ];
+  if (isHeld && files.some(isDue)) return [HELD];
+  const pending = files.filter(({ state }) => state !== 'applied' && state !== 'ahead');
+  const { problem } = divideByContract(pending, ({ file = '', phase = 'expand', version }) => ({
+    file,
+    phase,
+    version,
+  }));
+  return problem === undefined ? [] : [problem];
+}
+
+/** No instance starts before such a file is applied. A contract runs afterwards. */
+function isDue({ state, phase }: FileStatus): boolean {
+  return phase !== 'contract' && ['pending', 'failed', 'unfinished'].includes(state);
+}

@@ -1,0 +1,245 @@
+/**
+ * The command's part of a promotion. It checks this site, does what only the user may do, such as writing secrets, and stores the
+ * request. None of that affects the primary site. From then on it only waits, so it may be killed at any moment.
+ */
+import { randomUUID } from 'node:crypto';
+import type { App } from '../../app/model.ts';
+import type { ApplicationState } from '../../backup/archive/application-state.ts';
+import type { BackupStatus } from '../../backup/report.ts';
+import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
+import { type RestoreTarget, sentAt } from '../../backup/restore/restore-target.ts';
+import { FORCE } from '../../backup/site/promotion-steps.ts';
+import {
+  type Inspection,
+  isOpen,
+  type PromotionOrder,
+  type StoredPromotion,
+} from '../../backup/site/requests.ts';
+import { describeBlockers } from '../../backup/site/site-text.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { timeText } from '../../base/format.ts';
+import { pollUntil } from '../../base/poll.ts';
+import { holdReason } from '../../database/migration-hold.ts';
+import type { AppClient, Target } from '../app-client.ts';
+import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
+import type { Rebuild } from '../backup/rebuild.ts';
+import { needsHold } from '../backup/restore.ts';
+import { connect, connectRebuild } from '../connect.ts';
+import { promotionBlockers } from './blockers.ts';
+import { inspectPrimary, NO_KEY, siteRequest } from './replica.ts';
+
+export interface PromotionOptions {
+  readonly identities: readonly string[];
+  readonly isForced: boolean;
+  /** An earlier point than the archive's end. */
+  readonly to?: RestoreTarget | undefined;
+}
+
+export interface PlannedPromotion {
+  readonly status: BackupStatus;
+  /** An earlier command has stored it, so there is nothing to agree to. */
+  readonly isUnderWay: boolean;
+  readonly plan: RestorePlan | undefined;
+  /** What else the user has to agree to, one sentence each. */
+  readonly caveats: readonly string[];
+  /** @throws OutdatedPromotion if it may succeed when it is planned again */
+  apply(): Promise<Promoted>;
+}
+
+/** The primary site has changed since the checks, and has kept its role. */
+export class OutdatedPromotion extends OperationError {}
+
+export interface Promoted {
+  /** This site has every write of the former one. */
+  readonly lossless: boolean;
+  /** The time of its data. */
+  readonly time: number;
+  readonly newLedgerOrigins: boolean;
+  readonly migrationsHeld: boolean;
+  /** Something other than recent writes may differ, as the warnings have said. */
+  readonly inexact: boolean;
+}
+
+interface Site {
+  readonly target: Target;
+  readonly client: AppClient;
+  readonly access: BackupAccess;
+  readonly progress: ShowProgress;
+}
+
+/** A backup pod may have to wait for a node, in ms. */
+const RESTART = { interval: 1_000, timeout: 600_000 } as const;
+const GOES_ON =
+  'A promotion that was stored goes on without this command. To follow it: holdfast site promote';
+
+/** Returns undefined if this is the primary site already. */
+export async function planPromotion(
+  target: Target,
+  options: PromotionOptions,
+  progress: ShowProgress,
+): Promise<PlannedPromotion | undefined> {
+  const client = await connect(target);
+  const site = { target, client, access: await client.backup(), progress };
+  const { status, promotion } = await siteRequest(site.access, { kind: 'status' }, target, progress);
+  const open = isOpen(promotion) ? promotion : undefined;
+  if (open !== undefined && options.to === undefined && (open.isForced || !options.isForced))
+    return { status, isUnderWay: true, plan: open.plan, caveats: [], apply: () => follow(site, open) };
+  if (status.site?.role === 'primary') return untilNoticed(site).then(() => undefined);
+  requireFollowing(status);
+  return { status, isUnderWay: false, ...(await planOrder(site, options, open ?? { id: randomUUID() })) };
+}
+
+/** It may have newer secrets than the archive, so it is refused before it adopts any. */
+function requireFollowing({ site, problem }: BackupStatus): void {
+  if (site?.state === 'diverged')
+    throw new UserError(`${problem}. If no other site is left: holdfast backup now --take-over`);
+}
+
+/** An order that replaces an open request keeps its id, which the primary site may be about to grant, and its point. */
+async function planOrder(
+  site: Site,
+  { identities, isForced, to }: PromotionOptions,
+  { id, plan: kept }: Pick<PromotionOrder, 'id' | 'plan'>,
+): Promise<Pick<PlannedPromotion, 'plan' | 'caveats' | 'apply'>> {
+  const { target, client, access, progress } = site;
+  const { app } = access;
+  const inspection = await inspectPrimary(access, identities, target);
+  const { turn, checked } = inspection;
+  const state = await requireAccess(site, inspection, isForced);
+  const rebuild = await connectRebuild(target, { identities, secrets: true }, progress);
+  if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
+  const { source } = rebuild;
+  const plan = to ? await rebuild.run('plan', { source, target: sentAt(to, Date.now()) }, progress) : kept;
+  const holdsMigrations = plan !== undefined && (await needsHold(rebuild, { source, plan, state }));
+  progress('checking that this site can serve');
+  const blockers = describeBlockers(
+    await promotionBlockers({ target, client, app, inspection, undoesMigration: holdsMigrations }),
+  );
+  if (blockers.length > 0 && !isForced)
+    throw new UserError([...blockers, 'Nothing was changed at either site.'].join('\n'));
+  const order = {
+    id,
+    isForced,
+    turn,
+    checked: holdsMigrations || app.migrations === undefined ? { secrets: checked.secrets } : checked,
+    plan,
+    holdsMigrations,
+    hasLedger: app.ledger !== undefined,
+  };
+  const apply = async (): Promise<Promoted> => {
+    await adoptSecrets(site, rebuild, inspection);
+    return withMigrationsReset(site, order, inspection);
+  };
+  return { plan, apply, caveats: [...blockers, ...caveatsOf(app, inspection, holdsMigrations)] };
+}
+
+/** Requires the key, a primary site that can be asked, and the permission to write to the store. Returns the primary site's secrets. */
+async function requireAccess(
+  { access, target }: Site,
+  { state, takesRequests }: Inspection,
+  isForced: boolean,
+): Promise<ApplicationState> {
+  if (state === undefined) throw new UserError(NO_KEY);
+  if (!isForced && !takesRequests)
+    throw new UserError(
+      `the primary site runs without backup.site, so it cannot be asked to stop. Release that key there first. ${FORCE}`,
+    );
+  await siteRequest(access, { kind: 'probe' }, target);
+  return state;
+}
+
+export function caveatsOf(
+  { volumes = [] }: App,
+  { omitted }: Inspection,
+  holdsMigrations: boolean,
+): string[] {
+  return [
+    ...omitted,
+    ...volumes
+      .filter(({ backup }) => !backup)
+      .map(({ name }) => `The volume ${name} is not backed up, so its files do not move.`),
+    ...(holdsMigrations
+      ? [
+          'That undoes a migration, so no service starts until you release a version without it here, or resume the migrations.',
+        ]
+      : []),
+  ];
+}
+
+async function adoptSecrets(
+  { target, progress }: Site,
+  rebuild: Rebuild,
+  { state, outdated }: Inspection,
+): Promise<void> {
+  for (const [secret, values] of Object.entries(outdated))
+    for (const [key, value] of Object.entries(values)) {
+      await rebuild.secrets.set(secret, key, Buffer.from(value, 'base64'));
+      target.notify(`The secret ${secret} now has the primary site's ${key}.`);
+    }
+  if (state !== undefined) await rebuild.adoptSecrets(state, progress);
+}
+
+/** What this site remembers of its migrations is about other data. */
+async function withMigrationsReset(
+  site: Site,
+  order: PromotionOrder,
+  { isHeld, awaits }: Inspection,
+): Promise<Promoted> {
+  if (site.access.app.migrations === undefined) return follow(site, order);
+  const database = await site.client.database();
+  // A restore that has not arrived may bring a hold, and a forced promotion is not checked again.
+  const mayBeHeld = order.holdsMigrations || isHeld || (order.isForced && awaits === 'restore');
+  const hold = holdReason(order.plan === undefined ? 'an earlier time' : timeText(order.plan.time));
+  await database.holdMigrationCommand(mayBeHeld ? hold : undefined);
+  await database.rerunMigrations();
+  const promoted = await follow(site, order);
+  if (mayBeHeld && !promoted.migrationsHeld) await database.holdMigrationCommand(undefined);
+  return promoted;
+}
+
+/** Stores the order unless that has been done, and waits until this is the primary site. */
+async function follow(site: Site, order: PromotionOrder): Promise<Promoted> {
+  for (;;) {
+    const request = await askAbout(site, order);
+    const { ended, result, warnings, hasLedger, isInexact } = request;
+    for (const warning of warnings) site.target.notify(`warning: ${warning}`);
+    requireNoFailure(request);
+    if (ended === undefined || result === undefined) continue;
+    await untilNoticed(site);
+    return { ...result, newLedgerOrigins: hasLedger && !result.lossless, inexact: isInexact === true };
+  }
+}
+
+function requireNoFailure({ ended, problem }: StoredPromotion): void {
+  if (problem !== undefined)
+    throw new OperationError(`no site takes writes, and this one keeps trying to take over: ${problem}`);
+  if (ended?.reason !== undefined)
+    throw ended.isOutdated === true ? new OutdatedPromotion(ended.reason) : new OperationError(ended.reason);
+}
+
+/** The backup process may be restarted meanwhile. */
+async function askAbout({ access, target, progress }: Site, order: PromotionOrder): Promise<StoredPromotion> {
+  let failure = '';
+  const ask = (): Promise<StoredPromotion | undefined> =>
+    access.run('site', { kind: 'promote', order }, progress).then(
+      ({ promotion }) => promotion,
+      (error: unknown) => {
+        if (error instanceof UserError) throw error;
+        progress(`waiting for the backup process: ${(failure = messageOf(error))}`);
+        return undefined;
+      },
+    );
+  const promotion = await pollUntil(ask, { ...RESTART, signal: target.interrupted });
+  if (promotion !== undefined) return promotion;
+  throw new OperationError(`${failure}. ${GOES_ON}`);
+}
+
+/** Until the controller has noticed, its status is that of a replica, which is ready too. */
+async function untilNoticed({ client, target, progress }: Site): Promise<void> {
+  progress('starting the application');
+  const hasNoticed = async (): Promise<boolean> => (await client.status())?.backup?.site?.role === 'primary';
+  if (!(await pollUntil(hasNoticed, { ...RESTART, interval: client.pace, signal: target.interrupted })))
+    throw new OperationError(
+      'this is the primary site now, but its controller has not noticed that. See: holdfast status',
+    );
+}
