@@ -15,7 +15,7 @@ import { targetOf, type CommandContext, type CommonOptions } from './command.ts'
 import { print, printJson } from './display/output.ts';
 import { StepProgress } from './display/step-progress.ts';
 import { durationOf } from './duration-option.ts';
-import { runLoseSiteDrill, LOSE_SITE_DRILL } from '../drill/lose-site.ts';
+import { runLoseSiteDrill, LOSE_SITE_DRILL } from '../client/site/drill.ts';
 
 export interface DrillOptions extends CommonOptions, LoadTestOptions {
   /** Uncordons a node. This is the undo command of `drain-node`. */

@@ -10,6 +10,8 @@ export interface PhaseInput {
   readonly observed: Observation;
   /** The owner tables that were last published, by service. */
   readonly tables: Readonly<Record<string, OwnerTable>>;
+  /** The database is not known to take the application's writes. New processes wait only if it says for what. */
+  readonly writeHold?: { readonly awaited: string | undefined } | undefined;
   /** What has been seen of each canary, by service. */
   readonly evidence?: ReadonlyMap<string, CanaryEvidence> | undefined;
 }

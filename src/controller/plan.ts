@@ -24,6 +24,7 @@ import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
 import { planCanaries } from './canary/phase.ts';
+import { writeHoldOf } from './site/role.ts';
 import type { ReleaseStep } from '../release/state.ts';
 
 export interface NamedPhasePlan<S extends Step = Step> extends PhasePlan<S> {
@@ -67,8 +68,9 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
 
 /** Plans one reconciliation. A plan without steps and waits means that the desired state is reached. */
 export function plan<S extends Step>(phases: readonly Phase<S>[], input: PhaseInput): NamedPhasePlan<S>[] {
+  const facts = { ...input, writeHold: writeHoldOf(input) };
   return phases.flatMap(({ name, plan: planPhase, isOptional }) => {
-    const planned = planPhase(input);
+    const planned = planPhase(facts);
     return isOptional && planned.steps.length + planned.waiting.length === 0 ? [] : [{ name, ...planned }];
   });
 }

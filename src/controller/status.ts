@@ -26,7 +26,7 @@ import { jobStatuses } from './jobs.ts';
 import type { PhaseInput } from './phase.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
-import { siteRole } from './site-role.ts';
+import { siteRole } from './site/role.ts';
 import { servingOf } from '../release/serving.ts';
 import { canaryStatus } from './canary/status.ts';
 

@@ -15,7 +15,7 @@ import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
-import { POSITION_TABLE, createPositionSql } from '../../database/backup/site-fence.ts';
+import { POSITION_TABLE, createPositionSql } from '../../database/site/fence.ts';
 
 export interface RestoredData extends Caveats {
   /** The number of this restore. */

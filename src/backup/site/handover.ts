@@ -19,7 +19,7 @@ import { isAt, journalAt, parsePosition, positionAt } from './position.ts';
 import { type Checked, checkedSchema } from './requests.ts';
 import type { ApplicationState } from '../archive/application-state.ts';
 import { sha256 } from '../../base/digest.ts';
-import { UNCERTAIN } from '../../database/backup/site-fence.ts';
+import { UNCERTAIN } from '../../database/site/fence.ts';
 import type { Installation } from '../installation.ts';
 import { positionOn } from './site-database.ts';
 

@@ -2,7 +2,7 @@
 import { UserError } from '../../base/errors.ts';
 import { timeText } from '../../base/format.ts';
 import { sleep } from '../../base/sleep.ts';
-import { UNCERTAIN } from '../../database/backup/site-fence.ts';
+import { UNCERTAIN } from '../../database/site/fence.ts';
 import { erasureStatement, MINIMAL_IMAGE } from '../../database/erasure.ts';
 import { holdMigrationsSql } from '../../database/migration-hold.ts';
 import { type Archive, type Entry, DamagedArchive } from '../archive/archive.ts';

@@ -17,7 +17,7 @@ import { type Leg, History } from '../archive/history.ts';
 import { readClaim } from '../archive/writer-claim.ts';
 import type { Work } from '../restore/work.ts';
 import { total } from '../../base/latency-buckets.ts';
-import { SERVER_ERROR } from '../../database/backup/site-fence.ts';
+import { SERVER_ERROR } from '../../database/site/fence.ts';
 import { positionOn } from './site-database.ts';
 
 /** How far to go. By default that is the archive's end. */

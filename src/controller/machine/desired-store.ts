@@ -14,7 +14,7 @@ import type {
   Platform,
   ResolvedApp,
 } from '../../platform/platform.ts';
-import { requireSiteKey } from '../../platform/replica-site-role.ts';
+import { requireSiteKey } from '../../backup/site/spec-checks.ts';
 import { nextState, releaseStateOf, type ReleaseState, type ReleaseStep } from '../../release/state.ts';
 import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';

@@ -5,10 +5,9 @@
 import type { ContractStep } from '../../platform/step.ts';
 import { activeContract, contractBlocker } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
-import { mayWrite } from '../site-role.ts';
 
 export function planContract(input: PhaseInput): PhasePlan<ContractStep> {
-  return { steps: mayWrite(input) ? contractStep(input) : [], waiting: [] };
+  return { steps: input.writeHold === undefined ? contractStep(input) : [], waiting: [] };
 }
 
 function contractStep(input: PhaseInput): ContractStep[] {

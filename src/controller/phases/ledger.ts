@@ -1,19 +1,18 @@
 import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
-import { awaitsRole } from '../site-role.ts';
 import { servingOf } from '../../release/serving.ts';
 
 /**
  * The ledger phase on a machine runs the ledger, which creates its own tables after the migrations. It stops a ledger
  * that the file no longer has.
  */
-export function planLedger({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> {
+export function planLedger({ desired, observed, writeHold }: PhaseInput): PhasePlan<ProcessStep> {
   const { ledger } = observed;
   if (desired.active === undefined) return { steps: [], waiting: [] };
   if (desired.active.app.ledger === undefined || servingOf(desired).idle !== undefined)
     return { steps: ledger === undefined ? [] : [{ kind: 'stop-ledger' }], waiting: [] };
-  return observed.database.state === 'ready' && !awaitsRole({ desired, observed })
+  return observed.database.state === 'ready' && writeHold?.awaited === undefined
     ? keepRunning(ledger)
     : { steps: [], waiting: [{ part: 'ledger', reason: 'waits for the database' }] };
 }

@@ -5,7 +5,7 @@ import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
-import { planSiteRole } from '../site-role.ts';
+import { planSiteRole } from '../site/role.ts';
 import type { AdmitStep } from '../../release/state.ts';
 
 /**

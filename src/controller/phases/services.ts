@@ -14,7 +14,6 @@ import {
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
-import { awaitsRole } from '../site-role.ts';
 import { awaitsVerdict, servingOf, sideBySide } from '../../release/serving.ts';
 import { fromLastGood, planSideBySide } from '../../release/side-by-side.ts';
 import { countOf } from '../progress.ts';
@@ -187,7 +186,7 @@ function isGivenUp({ id, state, session }: InstanceObservation, table: OwnerTabl
 function lackingPart(service: Service, input: PhaseInput): string | undefined {
   const { database, serviceProxy } = input.observed;
   if (!['none', 'ready'].includes(database.state)) return 'the database';
-  if (awaitsRole(input)) return "the site's role";
+  if (input.writeHold?.awaited !== undefined) return input.writeHold.awaited;
   if (lacksLedger(input)) return 'the ledger';
   // A dependency can be reached only once the proxy knows its instance.
   const isUnreachable = service.dependsOn !== undefined && (serviceProxy?.state ?? 'ready') !== 'ready';

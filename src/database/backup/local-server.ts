@@ -46,7 +46,7 @@ import {
   replacedRestores,
   stagedData,
 } from './restored-data.ts';
-import { LocalSite } from './local-site.ts';
+import { LocalSite } from '../site/local-site.ts';
 
 /** What a server's place in the topology means for backups. */
 export interface BackupRole {

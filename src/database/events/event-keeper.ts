@@ -6,7 +6,7 @@ import { isFatal } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
 import { keepLocal, readEvents, reloadEvent, resetOriginators, writeStatus } from './event-sql.ts';
-import { isFenced } from '../backup/site-fence.ts';
+import { isFenced } from '../site/fence.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -22,7 +22,7 @@ import { initFileSql } from '../settings/setting-syntax.ts';
 import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
 import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
-import { hasPositionTable, POSITION_TABLE } from '../backup/site-fence.ts';
+import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<

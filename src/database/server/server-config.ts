@@ -16,7 +16,7 @@ import { SMALLEST_REDO_LOG } from '../storage/redo-log.ts';
 import { MAX_CONNECTIONS, SQL_MODE } from '../settings/default-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
 import { optionLines } from '../settings/setting-syntax.ts';
-import { FENCE } from '../backup/site-fence.ts';
+import { FENCE } from '../site/fence.ts';
 import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 
 /** The paths of one server's files. */

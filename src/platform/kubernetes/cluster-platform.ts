@@ -47,7 +47,7 @@ import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
-import { requireSharedStore, requireSiteKey } from '../replica-site-role.ts';
+import { requireSharedStore, requireSiteKey } from '../../backup/site/spec-checks.ts';
 import { observeBackup } from './observe/observe-backup.ts';
 import { servingOf, type Serving } from '../../release/serving.ts';
 

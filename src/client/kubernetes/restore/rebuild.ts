@@ -35,7 +35,7 @@ import { endLossWarning, restartLedger, writeGenerated, writeKey, writeValues } 
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
-import { requireSharedStore } from '../../../platform/replica-site-role.ts';
+import { requireSharedStore } from '../../../backup/site/spec-checks.ts';
 
 interface Source {
   readonly from: string;

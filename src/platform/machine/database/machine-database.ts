@@ -45,7 +45,7 @@ import type { ProcessTable } from '../processes/process-table.ts';
 import { DATABASE } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
-import { FENCE } from '../../../database/backup/site-fence.ts';
+import { FENCE } from '../../../database/site/fence.ts';
 
 /** The database of a resolved application. It contains passwords. */
 export type ResolvedDatabase =

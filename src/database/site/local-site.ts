@@ -7,10 +7,10 @@ import {
   hasPositionTable,
   isFenced,
   SERVER_ERROR,
-} from './site-fence.ts';
+} from './fence.ts';
 import { OperationError } from '../../base/errors.ts';
 import { serverPaths } from '../server/server-config.ts';
-import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from './backup-server.ts';
+import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from '../backup/backup-server.ts';
 import { type Account, quotedName } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
 import type { Readable } from 'node:stream';

@@ -13,7 +13,7 @@ import {
   type Transaction,
   erasuresOf,
   EventSplitter,
-} from './binlog-events.ts';
+} from '../backup/binlog-events.ts';
 import { type ServerSession, OWN_SESSION } from '../server/server-session.ts';
 import {
   type Tool,
@@ -23,15 +23,15 @@ import {
   ToolFailure,
   withLogin,
 } from '../server/tools.ts';
-import { UNCERTAIN, POSITION_TABLE } from './site-fence.ts';
+import { UNCERTAIN, POSITION_TABLE } from './fence.ts';
 import { randomUUID } from 'node:crypto';
 import { TOLERATE_MEMORY_TABLES } from '../tables/memory-tables.ts';
-import type { ApplyRequest } from './backup-server.ts';
+import type { ApplyRequest } from '../backup/backup-server.ts';
 import { OperationError } from '../../base/errors.ts';
 import { MINIMAL_IMAGE } from '../erasure.ts';
 import { pipeline } from 'node:stream/promises';
 import { retryWhilePaused } from '../galera/paused-donor.ts';
-import { LENIENT_SESSION } from './replay-settings.ts';
+import { LENIENT_SESSION } from '../backup/replay-settings.ts';
 
 export interface ApplyTarget extends ToolEnvironment {
   readonly session: ServerSession;

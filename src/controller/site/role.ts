@@ -1,9 +1,9 @@
 /** Decides what the role of its site means for an application. Pure. */
-import type { PhaseInput, PhasePlan } from './phase.ts';
-import type { AdmitStep } from '../release/state.ts';
+import type { PhaseInput, PhasePlan } from '../phase.ts';
+import type { AdmitStep } from '../../release/state.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../base/defined.ts';
-import type { SiteStatus } from '../backup/report.ts';
+import { defined } from '../../base/defined.ts';
+import type { SiteStatus } from '../../backup/report.ts';
 
 type Facts = Pick<PhaseInput, 'desired' | 'observed'>;
 
@@ -14,12 +14,9 @@ export function siteRole({ desired, observed: { backup } }: Facts): string {
 }
 
 /** Instances wait for the site's role, but not for a backup process that fails, because the database may well be open. */
-export function awaitsRole(facts: Facts): boolean {
-  return !mayWrite(facts) && facts.observed.backup?.state !== 'failed';
-}
-
-export function mayWrite(facts: Facts): boolean {
-  return facts.desired.replicaSite === undefined && siteRole(facts) === 'primary';
+export function writeHoldOf(facts: Facts): PhaseInput['writeHold'] {
+  if (facts.desired.replicaSite === undefined && siteRole(facts) === 'primary') return undefined;
+  return { awaited: facts.observed.backup?.state === 'failed' ? undefined : "the site's role" };
 }
 
 /** Returns what takes the place of the migrations, or undefined if they may run. */

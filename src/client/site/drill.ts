@@ -1,14 +1,14 @@
 /** Rehearses a forced promotion on a scratch copy of a replica site. The primary site notices nothing. */
-import { messageOf, OperationError, UserError } from '../base/errors.ts';
-import { forcedLoss } from '../backup/site/site-text.ts';
-import { connect } from '../client/connect.ts';
-import type { Target } from '../client/app-client.ts';
-import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { promotionBlockers } from '../client/site/blockers.ts';
-import { caveatsOf } from '../client/site/promotion.ts';
-import { inspectPrimary, siteRequest } from '../client/site/replica.ts';
-import { counted } from '../base/format.ts';
-import type { Rehearsal } from '../backup/site/requests.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { forcedLoss } from '../../backup/site/site-text.ts';
+import { connect } from '../connect.ts';
+import type { Target } from '../app-client.ts';
+import type { ShowProgress } from '../backup/backup-access.ts';
+import { promotionBlockers } from './blockers.ts';
+import { caveatsOf } from './promotion.ts';
+import { inspectPrimary, siteRequest } from './replica.ts';
+import { counted } from '../../base/format.ts';
+import type { Rehearsal } from '../../backup/site/requests.ts';
 
 export const LOSE_SITE_DRILL = {
   name: 'lose-site',

@@ -1,11 +1,10 @@
 /** Refuses a spec that a site cannot run. Pure. */
-import { UserError } from '../base/errors.ts';
-import { isBucket } from '../app/backup-location.ts';
-import type { App } from '../app/model.ts';
-import type { ReplicaSiteRole } from '../release/state.ts';
+import { UserError } from '../../base/errors.ts';
+import { isBucket } from '../../app/backup-location.ts';
+import type { App } from '../../app/model.ts';
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */
-export function requireSiteKey({ backup }: App, replica: ReplicaSiteRole | undefined): void {
+export function requireSiteKey({ backup }: App, replica: object | undefined): void {
   if (replica !== undefined && backup?.site === undefined)
     throw new UserError(
       'backup.site: this is a replica site, so keep that key until you have run holdfast site promote',
