@@ -6,7 +6,10 @@ import { tmpdir } from 'node:os';
 import { hasSecret } from '../../backup/find-state.ts';
 import type { Inspection } from '../../backup/site/requests.ts';
 import { messageOf } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { withTarget } from '../../migration/connection/with-target.ts';
+import { requireNoInterruptedImport } from '../../migration/import/interrupted-import.ts';
 import { InvalidMigrations } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import type { FileStatus } from '../../migration/plan.ts';
@@ -27,6 +30,8 @@ export interface Replica {
   readonly undoesMigration?: boolean;
 }
 
+/** How long this site's database may be without a primary, in ms. */
+const FAILOVER_TIME = 30_000;
 const SAME_VERSION = "Release the primary site's version here too";
 const HELD =
   'a restore has put a hold on the migrations. End it at the primary site: holdfast migrate resume';
@@ -49,8 +54,12 @@ export async function promotionBlockers(replica: Replica): Promise<string[]> {
   return [...replica.inspection.unknownVolumes, ...(await Promise.all(found)).flat()];
 }
 
-async function releaseBlockers({ client }: Replica): Promise<string[]> {
-  const status = await client.status();
+async function releaseBlockers({ client, target }: Replica): Promise<string[]> {
+  let status: AppStatus | undefined;
+  const isSettled = async (): Promise<boolean> =>
+    (status = await client.status()) !== undefined &&
+    (status.state === 'failing' || canStartServices(status));
+  await pollUntil(isSettled, { interval: client.pace, timeout: FAILOVER_TIME, signal: target.interrupted });
   if (status === undefined) return ['its controller has not reported yet. See: holdfast status'];
   return canStartServices(status) ? [] : [status.problem ?? describeProblems(status)];
 }
@@ -95,6 +104,7 @@ async function migrationBlockers({
   if (set === undefined) return inspection.isHeld && app.migrations.run !== undefined ? [HELD] : [];
   await using access = await database.access();
   const run = { url: access.url, set, signal: target.interrupted };
+  await withTarget(run, requireNoInterruptedImport);
   const { files } = await migrationStatus(run);
   const blockers = journalBlockers(files, inspection.isHeld);
   if (blockers.length > 0 || !files.some(isDue)) return blockers;
