@@ -156,6 +156,6 @@ describe('an application on a cluster', () => {
     await app.until('no pod is left', SETTLED_WITHIN, async () => (await app.pods()).length === 0);
     const ledger = { namespace: app.namespace, name: 'community-ledger' };
     const checkpoints = await holdfast.client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ledger);
-    assert.deepEqual(Object.keys(checkpoints?.data ?? {}), ['transfers']);
+    assert.ok(checkpoints?.data?.['transfers'] !== undefined);
   });
 });

@@ -9,8 +9,9 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'machine/mariadb-upgrade.soak.ts': ['database.upgradeTo'],
   'routing/load-balancer.test.ts': ['router.trustedHeaders'],
   'kubernetes/controller.soak.ts': ['paused'],
+  'kubernetes/host-routes.soak.ts': ['router.gateway', 'router.tls'],
   'kubernetes/migrations.soak.ts': ['migrations.image'],
   'kubernetes/missing-prerequisites.soak.ts': ['database.existingSecret'],
-  'kubernetes/registry.soak.ts': ['imagePullSecrets', 'migrations.image'],
+  'kubernetes/registry.soak.ts': ['imagePullSecrets'],
   'kubernetes/wordpress.soak.ts': ['services.runAsRoot'],
 };

@@ -36,7 +36,6 @@ import { serviceEnvironment } from './instances/service-environment.ts';
 import { workingFolder } from './instances/working-folder.ts';
 import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
 import type { SavedPorts } from './ports/saved-ports.ts';
-import { takenPort } from './ports/taken-port.ts';
 import { DATABASE, ROUTER } from './processes/process-record.ts';
 import type { ProcessView } from './processes/process-table.ts';
 import { resolveCertificates } from './routing/machine-certificate.ts';
@@ -213,7 +212,7 @@ async function routerPort(
 ): Promise<number> {
   const { host } = app.router;
   if (desired === 0) return held ?? ports.port(name, host);
-  const taken = held === desired ? undefined : await takenPort(host, [desired]);
+  const taken = held === desired ? undefined : await ports.taken(host, desired);
   if (taken === undefined) return desired;
   throw new UserError(
     `${taken}. Stop that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
