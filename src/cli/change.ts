@@ -3,6 +3,7 @@ import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
+import { type Operation, restartOperation, scaleOperation } from '../client/operations.ts';
 import { describeProblems, targetFlags } from '../client/problems.ts';
 import { isDecided, readinessOfParts } from '../client/readiness.ts';
 import { usersCutOff } from '../client/users-cut-off.ts';
@@ -29,22 +30,22 @@ export async function scale(
   const counts = Object.fromEntries(parsed);
   const twice = parsed.find(([service], index) => parsed.findIndex(([other]) => other === service) < index);
   if (twice !== undefined) throw new UserError(`${twice[0]} is named twice; give one number for it`);
-  const client = await connect(targetOf(options, context));
-  return change(options, context, {
-    client,
-    send: () => client.scale(counts),
-    about: Object.keys(counts),
-    counts,
-  });
+  return perform(scaleOperation(counts), { about: Object.keys(counts), counts }, options, context);
 }
 
-export async function restart(
-  service: string,
+export function restart(service: string, options: ChangeOptions, context: CommandContext): Promise<number> {
+  return perform(restartOperation(service), { about: [service] }, options, context);
+}
+
+async function perform(
+  operation: Operation<AppStatus | undefined>,
+  scope: Pick<ChangeRequest, 'about' | 'counts'>,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<number> {
-  const client = await connect(targetOf(options, context));
-  return change(options, context, { client, send: () => client.restart(service, true), about: [service] });
+  const target = targetOf(options, context);
+  const client = await connect(target);
+  return change(options, context, { client, send: () => operation.run(client, target), ...scope });
 }
 
 export interface ChangeRequest {

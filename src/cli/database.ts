@@ -6,7 +6,7 @@ import { acceptData } from '../client/database/accept-data.ts';
 import { databaseHealth } from '../client/database/health.ts';
 import { replicationState, withAlignedPositions } from '../client/database/members.ts';
 import { rotatePasswords } from '../client/database/rotate-passwords.ts';
-import { switchPrimary } from '../client/database/switchover.ts';
+import { switchoverOperation } from '../client/operations.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { MemberStatus } from '../platform/status.ts';
@@ -72,7 +72,7 @@ export async function switchover(options: SwitchoverOptions, context: CommandCon
     else print(context, `${to} continues with its data as it is, and gets the migrations that it lacks.`);
     return 0;
   }
-  const { primary, epoch, formerPrimary, wasChoice } = await switchPrimary(client, to, target);
+  const { primary, epoch, formerPrimary, wasChoice } = await switchoverOperation(to).run(client, target);
   if (json === true) printJson(context, { primary, epoch });
   else if (wasChoice)
     print(

@@ -42,6 +42,8 @@ export interface Target {
 export interface AppClient extends ApplicationControl {
   /** Migrations run in a Job, whose output is not part of the status. */
   readonly hasMigrationJob: boolean;
+  /** Instances run the code in the application's folder, and not an image. */
+  readonly restartLoadsCode: boolean;
   /** Returns the most detailed status available, which is slower to collect than `status`. */
   inspect(): Promise<AppStatus>;
   /** Returns the traffic and the events of the last hour. What cannot be read is explained in `notes`. */

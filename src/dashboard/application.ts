@@ -6,14 +6,14 @@ import { shellWord } from '../base/shell-command.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
 import { failoverOf, readLease } from '../client/database/health.ts';
 import { withAlignedPositions } from '../client/database/members.ts';
-import { switchPrimary } from '../client/database/switchover.ts';
+import { planSwitchover } from '../client/database/switchover.ts';
 import { targetFlags } from '../client/problems.ts';
 import { problemsOf } from '../controller/problems/find-problems.ts';
 import { highestPercentiles, type History, type ServiceTraffic } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation } from '../routing/explain.ts';
 import { LogFeeds } from './log-feeds.ts';
-import { previewOf } from './preview.ts';
+import { type Proposal, proposeChange, proposeSwitchover } from './preview.ts';
 import { SharedPoll } from './shared-poll.ts';
 import type { Action, Preview, Series, Snapshot, Traffic } from './view.ts';
 
@@ -61,21 +61,29 @@ export class Application {
   }
 
   async preview(action: Action): Promise<Preview> {
-    this.#snapshot.forget();
-    return previewOf(action, await this.#definition.get(), await this.snapshot());
+    const { title, effects, operation } = await this.#propose(action);
+    return { title, effects, command: `holdfast ${operation.command}${flagsOf(this.#options.target)}` };
   }
 
   /** @param shown the title of the preview that the user has confirmed */
   async act(action: Action, shown: string): Promise<void> {
     const { client, target } = this.#options;
-    if ((await this.preview(action)).title !== shown)
+    const { title, operation } = await this.#propose(action);
+    if (title !== shown)
       throw new UserError('the application has changed since the preview, so nothing was done; try again');
     target.notify(shown);
-    if (action.kind === 'scale') await client.scale({ [action.service]: action.count });
-    else if (action.kind === 'restart') await client.restart(action.service);
-    // Without a server's name, a switchover never turns into a forced choice that discards writes.
-    else await switchPrimary(client, undefined, target);
+    await operation.run(client, target);
     this.#snapshot.forget();
+  }
+
+  async #propose(action: Action): Promise<Proposal> {
+    const { client, target } = this.#options;
+    if (action.kind === 'switchover') {
+      const { before, to } = await planSwitchover(client, undefined, target);
+      return proposeSwitchover(before.primary ?? '', to);
+    }
+    const [app, status] = [await client.definition(), await client.inspect()];
+    return proposeChange(action, { app, status, restartLoadsCode: client.restartLoadsCode });
   }
 
   async #readSnapshot(): Promise<Snapshot> {

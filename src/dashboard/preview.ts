@@ -2,28 +2,37 @@
 import type { App, Service } from '../app/model.ts';
 import { UserError } from '../base/errors.ts';
 import { counted, duration } from '../base/format.ts';
-import { unreplicatedRows } from '../client/database/members.ts';
+import {
+  type Operation,
+  restartOperation,
+  scaleOperation,
+  switchoverOperation,
+} from '../client/operations.ts';
+import type { Status } from '../platform/status.ts';
 import { requireService, requireWithinBounds } from '../scaling/override-checks.ts';
-import type { Action, Preview, Snapshot } from './view.ts';
+import type { Action, Preview } from './view.ts';
 
-type Facts = Pick<Snapshot, 'status' | 'standby' | 'flags'>;
-
-/** @throws UserError when the action is not possible */
-export function previewOf(action: Action, app: App, facts: Facts): Preview {
-  const { command, ...rest } = describe(action, app, facts);
-  return { ...rest, command: `holdfast ${command}${facts.flags}` };
+export interface Proposal extends Omit<Preview, 'command'> {
+  readonly operation: Operation;
 }
 
-function describe(action: Action, app: App, facts: Facts): Preview {
-  if (action.kind === 'switchover') return ofSwitchover(facts);
+/** @throws UserError when the action is not possible */
+export function proposeChange(
+  action: Exclude<Action, { kind: 'switchover' }>,
+  {
+    app,
+    status,
+    restartLoadsCode,
+  }: { readonly app: App; readonly status: Status; readonly restartLoadsCode: boolean },
+): Proposal {
   const service = requireService(app, action.service);
-  const current = facts.status.services.find(({ name }) => name === service.name)?.wanted ?? 0;
-  if (action.kind === 'restart') return ofRestart(service, current);
+  const current = status.services.find(({ name }) => name === service.name)?.wanted ?? 0;
+  if (action.kind === 'restart') return ofRestart(service, current, restartLoadsCode);
   requireWithinBounds(app, service.name, action.count);
   return ofScale(service, current, action.count);
 }
 
-function ofScale(service: Service, from: number, to: number): Preview {
+function ofScale(service: Service, from: number, to: number): Proposal {
   const { name, stateful } = service;
   if (from === to) throw new UserError(`${name} has ${counted(to, 'instance')} already`);
   const changed = counted(Math.abs(to - from), 'instance');
@@ -40,7 +49,7 @@ function ofScale(service: Service, from: number, to: number): Preview {
       ...(to > from && stateful !== undefined ? [growing] : []),
       ...autoscalingOf(service),
     ],
-    command: `scale ${name}=${to}`,
+    operation: scaleOperation({ [name]: to }),
   };
 }
 
@@ -49,15 +58,22 @@ function autoscalingOf({ instances: { min: _min, max: _max, ...targets } }: Serv
   return isAutoscaled ? ['The service is autoscaled, so the number will go on following the load.'] : [];
 }
 
-function ofRestart(service: Service, count: number): Preview {
+function ofRestart(service: Service, count: number, loadsCode: boolean): Proposal {
+  const { name, strategy, rollout } = service;
   const instances = counted(count, 'instance');
+  const replacement =
+    loadsCode && rollout !== undefined
+      ? `A canary will get users step by step, and replace ${instances} unless it is rolled back.`
+      : `${instances} will be replaced, one at a time.`;
   return {
-    title: `Restart ${service.name}`,
-    effects:
-      service.strategy === 'recreate'
+    title: `Restart ${name}`,
+    effects: [
+      ...(loadsCode ? ['This releases the code that is in the folder now, even if it was rolled back.'] : []),
+      ...(strategy === 'recreate'
         ? [`${instances} will stop before any new one starts, so the service is unavailable meanwhile.`]
-        : [`${instances} will be replaced, one at a time.`, sessionsOf(service)],
-    command: `restart ${service.name}`,
+        : [replacement, sessionsOf(service)]),
+    ],
+    operation: restartOperation(name),
   };
 }
 
@@ -68,19 +84,13 @@ function sessionsOf({ stateful }: Service): string {
     : `A draining instance keeps its users for up to ${duration(stateful.drain)}. Sessions that are still in use then are lost.`;
 }
 
-function ofSwitchover({ status: { database }, standby }: Facts): Preview {
-  const { members = [] } = database;
-  const primary = members.find(({ role }) => role === 'primary')?.id;
-  if (primary === undefined || standby === undefined)
-    throw new UserError('there is no standby to promote right now. See: holdfast database status');
-  const lost = unreplicatedRows(members);
-  if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
+export function proposeSwitchover(primary: string, standby: string): Proposal {
   return {
     title: `Switch over from ${primary} to ${standby}`,
     effects: [
       `Writes pause until ${standby} has every transaction, and then it becomes the primary.`,
       `Connections to ${primary} are closed, and it continues as a replica.`,
     ],
-    command: 'database switchover',
+    operation: switchoverOperation(),
   };
 }

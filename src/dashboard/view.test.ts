@@ -4,26 +4,18 @@ import { appFromData } from '../app/parse.ts';
 import { BARE_STATUS, readyInstance } from '../platform/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { trafficOf } from './application.ts';
-import { previewOf } from './preview.ts';
-import type { Action } from './view.ts';
+import { proposeChange } from './preview.ts';
 
 const instance = readyInstance('cart-1');
 const cart = { name: 'cart', stateful: true, wanted: 4, ready: 4, instances: [instance] };
-const members = [
-  { id: 'database-1', role: 'primary', state: 'ready' },
-  { id: 'database-2', role: 'replica', state: 'ready' },
-];
-const status: Status = {
-  ...BARE_STATUS,
-  services: [cart],
-  database: { topology: 'replication', state: 'ready', members },
-};
+const status: Status = { ...BARE_STATUS, services: [cart] };
 const app = appFromData({
   name: 'shop',
   services: {
     cart: {
       run: 'true',
       instances: { min: 2, max: 6, sessions: 100 },
+      rollout: {},
       stateful: { key: { header: 'x-user' }, drain: '30s' },
     },
   },
@@ -31,18 +23,14 @@ const app = appFromData({
 });
 
 test('a preview says what is at stake, and refuses what the command would refuse', () => {
-  const preview = (action: Action, standby?: string) =>
-    previewOf(action, app, { status, standby, flags: '' });
+  const preview = (action: Parameters<typeof proposeChange>[0], restartLoadsCode = true) =>
+    proposeChange(action, { app, status, restartLoadsCode });
   const smaller = preview({ kind: 'scale', service: 'cart', count: 3 });
   assert.match(smaller.effects.join(' '), /^1 instance will drain.* 25 %.* up to 30 s.* lost.* autoscaled/);
-  assert.equal(smaller.command, 'holdfast scale cart=3');
   assert.throws(() => preview({ kind: 'scale', service: 'cart', count: 7 }), /2 to 6 instances/);
   assert.throws(() => preview({ kind: 'restart', service: 'web' }), /no service "web"/);
-  assert.throws(() => preview({ kind: 'switchover' }), /no standby/);
-  assert.equal(
-    preview({ kind: 'switchover' }, 'database-2').title,
-    'Switch over from database-1 to database-2',
-  );
+  assert.match(preview({ kind: 'restart', service: 'cart' }).effects.join(), /in the folder now.*A canary/);
+  assert.match(preview({ kind: 'restart', service: 'cart' }, false).effects.join(), /^4 instances will be/);
 });
 
 test('traffic is summed, latency is weighted by requests, and a gap stays a gap', () => {

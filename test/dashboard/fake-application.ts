@@ -95,8 +95,12 @@ export class FakeApplication {
 
   #client({ interrupted }: Target): AppClient {
     const lease = { ...NO_LEASE, primary: 'database-1', standby: { id: 'database-2' }, state: 'active' };
-    const database = { leaseStore: async () => ({ read: async () => lease }) } as unknown as DatabaseClient;
+    const database = {
+      leaseStore: async () => ({ read: async () => lease }),
+      withDetails: async () => this.status.database,
+    } as unknown as DatabaseClient;
     const client: Partial<AppClient> = {
+      status: async () => this.status,
       inspect: async () => {
         this.polls += 1;
         if (this.failure !== undefined) throw this.failure;

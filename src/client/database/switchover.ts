@@ -28,12 +28,15 @@ export interface SwitchoverResult {
   readonly wasChoice: boolean;
 }
 
-/** @param server the new primary; the default is the standby */
-export async function switchPrimary(
+/**
+ * Makes every check of a switchover, and changes nothing.
+ * @param server the new primary; the default is the standby
+ */
+export async function planSwitchover(
   client: AppClient,
   server: string | undefined,
   target: Target,
-): Promise<SwitchoverResult> {
+): Promise<{ store: LeaseStore; before: DatabaseLease; to: string; wasChoice: boolean }> {
   // The agents switch over without the controller, so an unavailable status does not block the switchover.
   const database = await databaseStatusOf(client).catch(() => undefined);
   const members = database?.members ?? [];
@@ -47,6 +50,15 @@ export async function switchPrimary(
   const lost = wasChoice ? [] : unreplicatedRows(members);
   if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
   if (!wasChoice) refuseDiffering(before, to, target);
+  return { store, before, to, wasChoice };
+}
+
+export async function switchPrimary(
+  client: AppClient,
+  server: string | undefined,
+  target: Target,
+): Promise<SwitchoverResult> {
+  const { store, before, to, wasChoice } = await planSwitchover(client, server, target);
   await request(store, { to, isChoice: wasChoice }, target.interrupted);
   const { epoch } = await untilPromoted(store, { to, epoch: before.epoch }, target);
   return { primary: to, epoch, formerPrimary: before.primary, wasChoice };

@@ -37,6 +37,7 @@ export async function connectKubernetes(target: Target): Promise<KubernetesClien
 
 export class KubernetesClient implements AppClient {
   readonly hasMigrationJob = true;
+  readonly restartLoadsCode = false;
   readonly pace = PACE;
   readonly #cluster: Cluster;
   readonly #target: Target;

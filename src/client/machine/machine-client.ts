@@ -34,6 +34,7 @@ export async function connectMachine(target: Target): Promise<MachineClient> {
 
 export class MachineClient implements AppClient {
   readonly hasMigrationJob = false;
+  readonly restartLoadsCode = true;
   readonly pace: number;
   readonly location: AppFolder;
   readonly #target: Target;

@@ -1,0 +1,32 @@
+/**
+ * The changes that both the command line and the dashboard offer. Each is one value with its command and its effect, so a button cannot
+ * show one and do another.
+ */
+import type { AppStatus } from '../controller/control.ts';
+import type { AppClient, Target } from './app-client.ts';
+import type { SwitchoverResult } from './database/switchover.ts';
+
+export interface Operation<Result = unknown> {
+  /** The arguments of `holdfast` that run it. */
+  readonly command: string;
+  run(client: AppClient, target: Target): Promise<Result>;
+}
+
+export function scaleOperation(counts: Readonly<Record<string, number>>): Operation<AppStatus | undefined> {
+  const words = Object.entries(counts).map(([service, count]) => `${service}=${count}`);
+  return { command: `scale ${words.join(' ')}`, run: (client) => client.scale(counts) };
+}
+
+/** A user's restart is a release, because on a machine it loads whatever code the folder has now. */
+export function restartOperation(service: string): Operation<AppStatus | undefined> {
+  return { command: `restart ${service}`, run: (client) => client.restart(service, true) };
+}
+
+/** Without a server's name it promotes the standby, and never turns into a forced choice that discards writes. */
+export function switchoverOperation(to?: string): Operation<SwitchoverResult> {
+  return {
+    command: `database switchover${to === undefined ? '' : ` --to ${to}`}`,
+    run: async (client, target) =>
+      (await import('./database/switchover.ts')).switchPrimary(client, to, target),
+  };
+}

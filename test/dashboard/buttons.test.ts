@@ -1,0 +1,93 @@
+/** Presses each button, runs the command that its preview shows, and compares what reaches the controller and the database's lease. */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { test } from 'node:test';
+import { pollUntil } from '../../src/base/poll.ts';
+import { commandLine } from '../../src/cli/command-line.ts';
+import { targetOf, type CommandContext } from '../../src/cli/command.ts';
+import { connect } from '../../src/client/connect.ts';
+import type { MachineControl } from '../../src/controller/control.ts';
+import { listenForControl } from '../../src/controller/machine/control-server.ts';
+import { Application } from '../../src/dashboard/application.ts';
+import type { Action } from '../../src/dashboard/view.ts';
+import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
+import { openStateFolder } from '../../src/platform/machine/state/open-state-folder.ts';
+import { controlSocket, leaseFolder, stateFolder } from '../../src/platform/machine/state/state-folder.ts';
+import { FakeApplication } from './fake-application.ts';
+
+const FILE = `name: shop
+services: { web: { run: 'true', instances: { min: 2, max: 6 }, rollout: {} } }
+routes: { /: web }
+`;
+
+/** A new kind of action does not compile until it is listed here. */
+const BUTTONS: { readonly [Kind in Action['kind']]: readonly [Action & { kind: Kind }, unknown[]] } = {
+  scale: [{ kind: 'scale', service: 'web', count: 4 }, ['scale', { web: 4 }]],
+  restart: [{ kind: 'restart', service: 'web' }, ['restart', 'web', true]],
+  switchover: [{ kind: 'switchover' }, ['promote', 'database-2']],
+};
+
+/** Returns the changes that `work` requests of an application whose controller and database agents only record them. */
+async function changesOf(folder: string, work: () => Promise<unknown>): Promise<unknown[]> {
+  const [state, { status }, changes] = [stateFolder(folder), new FakeApplication(['web']), [] as unknown[]];
+  await openStateFolder(state);
+  const record =
+    (name: string) =>
+    async (...parameters: unknown[]) => {
+      changes.push([name, ...parameters]);
+      return status;
+    };
+  const control = { status: async () => status, scale: record('scale'), restart: record('restart') };
+  const listener = await listenForControl(controlSocket(state), control as unknown as MachineControl);
+  const store = new FileLeaseStore(leaseFolder(state));
+  const standby = { id: 'database-2', life: 'a' };
+  await store.change(await store.read(), { primary: 'database-1', standby, state: 'active' });
+  const done = new AbortController();
+  const agent = pollUntil(
+    async () => {
+      const lease = await store.read();
+      if (lease.wanted === null) return false;
+      changes.push(['promote', lease.wanted]);
+      return store.change(lease, { primary: lease.wanted, epoch: lease.epoch + 1, wanted: null });
+    },
+    { interval: 10, signal: done.signal },
+  );
+  try {
+    await work();
+    return changes;
+  } finally {
+    done.abort();
+    await Promise.all([agent, listener.close()]);
+  }
+}
+
+for (const [action, change] of Object.values(BUTTONS))
+  test(`the button for a ${action.kind} does what the command in its preview does`, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'holdfast-buttons-'));
+    t.after(() => rm(folder, { recursive: true, force: true }));
+    await writeFile(join(folder, 'holdfast.yaml'), FILE);
+    const [{ signal }, output] = [t, new PassThrough().resume() as unknown as NodeJS.WriteStream];
+    const context: CommandContext = {
+      cwd: '/',
+      env: {},
+      stdout: output,
+      stderr: output,
+      interrupted: signal,
+      hurried: signal,
+    };
+    const target = targetOf({ app: folder }, context);
+    let words: string[] = [];
+    const ofButton = await changesOf(folder, async () => {
+      const page = new Application({ client: await connect(target), target, connect, allowsActions: true });
+      const { title, command } = await page.preview(action);
+      words = command.split(' ').slice(1);
+      await page.act(action, title);
+    });
+    const ofCommand = await changesOf(folder, () =>
+      commandLine(context, () => undefined).parseAsync(words, { from: 'user' }),
+    );
+    assert.deepEqual({ ofButton, ofCommand }, { ofButton: [change], ofCommand: [change] });
+  });
