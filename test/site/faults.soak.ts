@@ -281,6 +281,10 @@ it('refuses a replica that could not serve, and finishes a promotion whose comma
   const change = 'migrations/V2__price.sql';
   await west.write(change, 'ALTER TABLE missing ADD price INT;');
   assertRefused(await west.run(['site', 'status']), 1, /V2__price.sql:1 fails in a dry run/);
+  await west.write(change, 'SET @a = 1; ALTER TABLE orders ADD UNIQUE (note(10));');
+  assertRefused(await west.run(['site', 'promote']), 2, /V2__price.sql:1 may fail on the existing rows/);
+  await west.write(change, 'ALTER TABLE orders ADD price INT;');
+  await must(west, 'site', 'status');
   rmSync(join(west.path, change));
 
   // A delay hides the contract until the promotion has caught up.

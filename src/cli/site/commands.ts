@@ -64,7 +64,8 @@ export async function siteFollow(options: FollowOptions, context: CommandContext
   if (started !== 0) return started;
   const status = await beginFollowing(target, progress.show);
   progress.pause();
-  return showStatus({ status, blockers: [], awaitsJournal: false }, options, context);
+  const unchecked = ['To check that this site could serve then: holdfast site status'];
+  return showStatus({ status, blockers: [], unchecked }, options, context);
 }
 
 /** @returns 0 for a primary site whose backups work, and for a replica that follows and could take over */
@@ -73,7 +74,7 @@ export async function siteStatus(options: CommonOptions, context: CommandContext
 }
 
 function showStatus(report: SiteReport, options: CommonOptions, context: CommandContext): number {
-  const { status, blockers } = report;
+  const { status, blockers, unchecked } = report;
   const { site = { role: 'unknown' }, state, problem, progress } = status;
   const promotion = report.promotion && describePromotion(report.promotion);
   const facts = [...siteFacts(site, Date.now()), ...(promotion ? [['promotion', promotion] as const] : [])];
@@ -83,19 +84,14 @@ function showStatus(report: SiteReport, options: CommonOptions, context: Command
     ...(site.state === 'following' ? ['', ...outlook(report), forcedLoss(site)] : []),
   ];
   const ready = state === 'ready' && blockers.length === 0;
-  if (options.json === true) printJson(context, { ...site, ready, problem, blockers, promotion });
+  if (options.json === true) printJson(context, { ...site, ready, problem, blockers, unchecked, promotion });
   else print(context, withTargetFlags(lines.join('\n'), targetFlags(options)));
   return ready ? 0 : EXIT_FAILED;
 }
 
-function outlook({ blockers, awaitsJournal }: SiteReport): string[] {
+function outlook({ blockers, unchecked }: SiteReport): string[] {
   if (blockers.length > 0) return describeBlockers(blockers);
-  return [
-    `A planned promotion loses nothing that is backed up. ${SESSIONS_STAY}`,
-    ...(awaitsJournal
-      ? ["It compares the migration files once this site has applied the primary site's last migration."]
-      : []),
-  ];
+  return [`A planned promotion loses nothing that is backed up. ${SESSIONS_STAY}`, ...unchecked];
 }
 
 /** @returns 0 once this site serves */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MigrationPhase } from '../../migration/files/migration-set.ts';
 import type { FileState, FileStatus } from '../../migration/plan.ts';
-import { journalBlockers } from './blockers.ts';
+import { journalBlockers, statementBlocker } from './blockers.ts';
 
 function blockersOf(files: readonly [FileState, MigrationPhase?][], isHeld = false): string {
   const statuses = files.map(([state, phase = 'expand'], index): FileStatus => {
@@ -26,4 +26,27 @@ test('whatever would hold the migrations after a promotion is a blocker, with it
   assert.match(blockersOf([['unfinished', 'backfill']]), /has not finished/);
   assert.match(blockersOf([['pending']], true), /holdfast migrate resume/);
   assert.match(blockersOf([['pending', 'contract'], ['pending']]), /V2__x.sql comes after the contract/);
+});
+
+test('a pending statement is a blocker unless its dry run shows that it succeeds with any rows', () => {
+  const untried = { file: 'V2__x.sql', line: 1, phase: 'expand', statement: '' } as const;
+  const tried = { ...untried, changes: [] };
+  for (const sql of [
+    'CREATE TABLE t (id INT PRIMARY KEY, a INT UNIQUE)',
+    "ALTER TABLE t ADD `check` TEXT DEFAULT 'unique', ADD KEY (a)",
+    'CREATE INDEX i ON t (a)',
+    'CREATE VIEW v AS SELECT 1',
+  ])
+    assert.equal(statementBlocker(tried, sql), undefined, sql);
+  for (const sql of [
+    'CREATE UNIQUE INDEX i ON t (a)',
+    'alter table t add foreign key (a) references u (id)',
+    'ALTER TABLE t MODIFY a INT NOT NULL',
+    'CREATE TABLE u (a INT UNIQUE) SELECT a FROM t',
+    'INSERT INTO t VALUES (1)',
+    'CALL p()',
+  ])
+    assert.match(statementBlocker(tried, sql) ?? '', /may fail on the existing rows/, sql);
+  assert.match(statementBlocker(untried, 'DROP VIEW v', 'no server') ?? '', /no dry run \(no server/);
+  assert.equal(statementBlocker({ ...untried, phase: 'contract' }, 'CALL p()'), undefined);
 });

@@ -13,8 +13,10 @@ import { requireNoInterruptedImport } from '../../migration/import/interrupted-i
 import { InvalidMigrations } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import type { FileStatus } from '../../migration/plan.ts';
-import { previewMigrations } from '../../migration/preview.ts';
+import { type PreviewedStatement, previewMigrations } from '../../migration/preview.ts';
 import { divideByContract } from '../../migration/release-phase.ts';
+import { isPlainSetting, leadingWords } from '../../migration/sql/allowed-statement.ts';
+import { altersTable } from '../../migration/sql/altered-table.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import type { App } from '../../app/model.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
@@ -109,15 +111,37 @@ async function migrationBlockers({
   const blockers = journalBlockers(files, inspection.isHeld);
   if (blockers.length > 0 || !files.some(isDue)) return blockers;
   const shadow = { temporary: tmpdir(), searchPath: target.env['PATH'] ?? '' };
-  const { statements } = await previewMigrations({ ...run, shadow });
+  const { statements, withoutShadow } = await previewMigrations({ ...run, shadow });
+  // A preview has each statement's text only in part, and lists them in the order of the files.
+  const texts = new Map(set.files.map((one) => [one.file, one.statements.map(({ sql }) => sql)]));
   return statements
-    .filter(
-      ({ phase, changes, error }) => phase !== 'contract' && changes === undefined && error !== undefined,
-    )
-    .map(
-      ({ file, line, error }) =>
-        `${file}:${line} fails in a dry run (${error}). Correct it, or release it at the primary site first`,
-    );
+    .flatMap((one) => statementBlocker(one, texts.get(one.file)?.shift() ?? '', withoutShadow) ?? [])
+    .slice(0, 1);
+}
+
+/** A pending statement runs after the primary site has stopped, so it must be known to succeed. Pure. */
+export function statementBlocker(
+  { file, line, phase, changes, error }: PreviewedStatement,
+  sql: string,
+  withoutShadow?: string,
+): string | undefined {
+  if (phase === 'contract') return undefined;
+  const blocker = (why: string): string => `${file}:${line} ${why}. Release it at the primary site first`;
+  if (mayFailOnRows(sql)) return blocker('may fail on the existing rows, which a dry run does not have');
+  if (error !== undefined) return blocker(`fails in a dry run (${error})`);
+  return changes === undefined ? blocker(`had no dry run (${withoutShadow})`) : undefined;
+}
+
+const SCHEMA_ONLY = /^(?:CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|PROCEDURE|FUNCTION|EVENT|SEQUENCE)|DROP)\b/;
+/** The words with which a schema change reads, converts or constrains rows. */
+const ABOUT_ROWS =
+  /\b(?:UNIQUE|PRIMARY|(?<!ADD )KEY|SERIAL|SPATIAL|REFERENCES|CHECK|MODIFY|CHANGE|CONVERT|ENGINE|ROW_FORMAT|PARTITION|AS|JSON NOT|DEFAULT(?= \())\b/;
+
+/** What is not recognized may fail. */
+function mayFailOnRows(sql: string): boolean {
+  const words = leadingWords(sql, Infinity).join(' ');
+  if (/^CREATE (?:OR REPLACE )?TABLE\b/.test(words)) return /\bSELECT\b/.test(words);
+  return altersTable(sql) ? ABOUT_ROWS.test(words) : !SCHEMA_ONLY.test(words) && !isPlainSetting(sql);
 }
 
 /** Compares this site's files with the primary site's journal. Pure. */

@@ -112,8 +112,8 @@ export async function inspectPrimary(
 export interface SiteReport extends Pick<SiteResult, 'status' | 'promotion'> {
   /** Why a planned promotion would be refused. */
   readonly blockers: readonly string[];
-  /** The migrations can be compared only once this site has applied those of the primary site. */
-  readonly awaitsJournal: boolean;
+  /** What a promotion checks in addition, because it cannot be known now. One sentence each. */
+  readonly unchecked: readonly string[];
 }
 
 /** Only a replica that follows is checked, because any other has a more urgent problem. */
@@ -122,13 +122,17 @@ export async function siteReport(target: Target): Promise<SiteReport> {
   const access = await client.backup();
   const { status, promotion } = await siteRequest(access, { kind: 'status' }, target);
   if (status.state !== 'ready' || status.site?.role !== 'replica' || isOpen(promotion))
-    return { status, promotion, blockers: [], awaitsJournal: false };
+    return { status, promotion, blockers: [], unchecked: [] };
   const [{ app }, inspection] = [access, await inspectPrimary(access, [], target)];
   const blockers = await promotionBlockers({ target, client, app, inspection });
-  return {
-    status,
-    promotion,
-    blockers,
-    awaitsJournal: app.migrations !== undefined && inspection.awaits !== undefined,
-  };
+  const unchecked = [
+    ...(inspection.state === undefined
+      ? ["It needs --key FILE, because no key here opens the primary site's secrets."]
+      : []),
+    ...(app.migrations !== undefined && inspection.awaits !== undefined
+      ? ["It compares the migration files once this site has applied the primary site's last migration."]
+      : []),
+    'It needs permission to write to the store. To try that: holdfast drill lose-site',
+  ];
+  return { status, promotion, blockers, unchecked };
 }
