@@ -5,7 +5,7 @@
 import { Command } from 'commander';
 import { version } from '../base/own-build.ts';
 import type { AddCommand, CommandContext, CommonOptions } from './command.ts';
-import { addBackup, addRestore, addSite } from './commands/backup.ts';
+import { addBackup, addRestore } from './commands/backup.ts';
 import { addDaemons } from './commands/daemons.ts';
 import { addDatabase } from './commands/database.ts';
 import { addDeploy, addExport } from './commands/deploy.ts';
@@ -17,6 +17,7 @@ import { addSecret } from './commands/secret.ts';
 import { addSession, addTests } from './commands/tests.ts';
 import { addVolume } from './commands/volume.ts';
 import { optionsOf } from './environment-options.ts';
+import { addSite } from './site/define.ts';
 
 /** @param done receives the exit code of the command that ran */
 export function commandLine(

@@ -17,7 +17,6 @@ import { print, printJson } from './display/output.ts';
 
 export interface VerifyCommandOptions extends CommonOptions {
   readonly repair?: boolean;
-  readonly site?: boolean;
 }
 
 /** In a log, progress is one line in this many ms. */

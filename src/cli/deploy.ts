@@ -8,7 +8,6 @@ import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';
-import { isReplicaSite } from '../client/readiness.ts';
 
 export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: boolean };
 
@@ -26,8 +25,8 @@ export async function deploy(options: DeployOptions, context: CommandContext): P
   );
   const code = await followRollout(rollout, options, context);
   const isReady = code === 0 && options.wait && !context.interrupted.aborted;
-  // A replica site writes nothing to the store, and would forward the smoke requests.
-  if (!isReady || isReplicaSite(await rollout.status())) return code;
+  // An idle application writes nothing to the store, and would forward the smoke requests.
+  if (!isReady || (await rollout.status())?.idle !== undefined) return code;
   const ofStore = await checkStore(store, rollout, context);
 
   return Math.max(ofStore, isPrepared && hasSmokeRequests ? await smokeTest(options, context) : 0);

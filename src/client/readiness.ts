@@ -19,7 +19,7 @@ export function readinessOfParts(status: AppStatus): PartReadiness[] {
       .map((component) => componentReadiness(component, status));
   return [
     ...components(false),
-    ...(isReplicaSite(status) ? [] : status.services).map((service) => serviceReadiness(service, status)),
+    ...(status.idle === undefined ? status.services : []).map((service) => serviceReadiness(service, status)),
     ...components(true),
   ];
 }
@@ -93,8 +93,4 @@ export function isDecided(status: AppStatus, services?: readonly string[]): bool
   const held = status.migrations.state === 'held' && !runs;
   const blocked = status.database.state === 'failed' || held;
   return blocked || parts.every((part) => part.done || part.failed);
-}
-
-export function isReplicaSite(status: AppStatus | undefined): boolean {
-  return status?.backup?.site?.role === 'replica';
 }

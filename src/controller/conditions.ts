@@ -43,9 +43,8 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
 }
 
 /** `kubectl get app -o wide` shows this message and no other. */
-function readyMessage({ redundancy = [], backup }: Status): string {
-  if (backup?.site?.role === 'replica')
-    return 'this is a replica site, which runs no services. See the condition SiteFollowing';
+function readyMessage({ redundancy = [], idle }: Status): string {
+  if (idle !== undefined) return `${idle}, so no service runs`;
   return redundancy.length === 0
     ? 'everything is in the desired state'
     : `serving with reduced redundancy: ${redundancy.join('; ')}`;

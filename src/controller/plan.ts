@@ -24,7 +24,7 @@ import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
 import { planCanaries } from './canary/phase.ts';
-import { writeHoldOf } from './site/role.ts';
+import { planSiteRole, writeHoldOf } from './site/role.ts';
 import type { ReleaseStep } from '../release/state.ts';
 
 export interface NamedPhasePlan<S extends Step = Step> extends PhasePlan<S> {
@@ -38,10 +38,15 @@ export interface Phase<S extends Step> {
   readonly isOptional?: true;
 }
 
+const MIGRATIONS = {
+  name: 'migrations',
+  plan: (input: PhaseInput) => planSiteRole(input) ?? planMigrations(input),
+};
+
 /** The phases on a machine, where Holdfast starts and stops every process. */
 export const MACHINE_PHASES: readonly Phase<ReleaseStep | MachineStep>[] = [
   { name: 'database', plan: planDatabase },
-  { name: 'migrations', plan: planMigrations },
+  MIGRATIONS,
   { name: 'ledger', plan: planLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planServices },
@@ -57,7 +62,7 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   { name: 'database', plan: planClusterDatabase },
   // The CronJobs are suspended before a migration starts.
   { name: 'jobs', plan: planClusterJobs, isOptional: true },
-  { name: 'migrations', plan: planMigrations },
+  MIGRATIONS,
   { name: 'ledger', plan: planClusterLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planClusterServices },

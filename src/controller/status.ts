@@ -53,6 +53,7 @@ export function statusOf(input: StatusInput): Status {
     state: stateOf(input),
     services: [...names].map((name) => serviceStatus(name, input)),
     ...defined({
+      idle: servingOf(desired).idle?.reason,
       jobs: jobStatuses(input),
       acknowledge: app.acknowledge,
       volumesWithoutBackup: volumesWithoutBackup(app),

@@ -156,6 +156,7 @@ export const STATUS_SCHEMA = z
     name: text('The name of the application.'),
     url: text('The URL at which users reach it.').nullable(),
     state: z.enum(['ready', 'changing', 'failing']).describe('ready, changing or failing.'),
+    idle: text('Why no service, job or ledger runs here, if none is meant to.').exactOptional(),
     services: list(service),
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,

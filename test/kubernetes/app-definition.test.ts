@@ -184,6 +184,7 @@ type Complete<T> = { [K in keyof T]-?: T[K] };
 const STATUS: Complete<Status> = {
   name: 'community',
   url: null,
+  idle: 'this is a replica site',
   acknowledge: ['visits'],
   volumesWithoutBackup: ['uploads'],
   state: 'changing',

@@ -3,10 +3,9 @@ import type { BackupNowOptions, KeyOptions } from '../backup/backup.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { AddCommand } from '../command.ts';
 import { onCluster, ENVIRONMENT_ARGUMENT } from './define.ts';
-import type { FollowOptions, PromoteOptions } from '../site/commands.ts';
 
-const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
-const COPY_LOGIN = ['--copy-login', 'on a cluster: as for deploy'] as const;
+export const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
+export const COPY_LOGIN = ['--copy-login', 'on a cluster: as for deploy'] as const;
 
 export function addBackup(addCommand: AddCommand): void {
   const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
@@ -97,36 +96,6 @@ export function addRestore(add: AddCommand): void {
     .option(...COPY_LOGIN)
     .option('--endpoint <url>', 'with --from on a machine: overrides backup.endpoint')
     .option('--region <name>', 'with --from on a machine: overrides backup.region')
-    .option(...KEY)
-    .option('--yes', 'do not ask');
-}
-
-export function addSite(addCommand: AddCommand): void {
-  const add: AddCommand = (...definition) =>
-    onCluster(addCommand(...definition)).argument(...ENVIRONMENT_ARGUMENT);
-  add<FollowOptions>(
-    'follow',
-    'set up a replica site, which keeps applying the archive',
-    async (c, o) => (await import('../site/commands.ts')).siteFollow(o, c),
-    { examples: ['site follow --from s3://backups/shop --key ~/shop-backup-key.txt'] },
-  )
-    .option('--from <location>', "the primary site's archive, which is backup.to here too")
-    .option(...KEY)
-    .option('--registry <registry>', 'on a cluster: as for deploy')
-    .option(...COPY_LOGIN)
-    .option('--yes', 'do not ask');
-  add('status', "show this site's role and lag, and what a promotion would lose", async (c, o) =>
-    (await import('../site/commands.ts')).siteStatus(o, c),
-  );
-  add<PromoteOptions>(
-    'promote',
-    'make this replica the primary site',
-    async (c, o) => (await import('../site/commands.ts')).sitePromote(o, c),
-    { examples: ['site promote', 'site promote --force'] },
-  )
-    .option('--force', 'do not wait for the primary site, and lose what it has not archived')
-    .option('--to <point>', 'continue from this point, as for restore')
-    .option('--before <change>', 'continue from before this change, as for restore')
     .option(...KEY)
     .option('--yes', 'do not ask');
 }

@@ -29,7 +29,7 @@ export function addDatabase(addCommand: AddCommand): void {
     '--to <id>',
     'the new primary (default: the standby); for a blocked database, the server whose data counts',
   );
-  add<VerifyCommandOptions>(
+  add<VerifyCommandOptions & { readonly site?: boolean }>(
     'verify',
     'compare the definitions and rows of all servers, while the application writes',
     async (c, o) =>

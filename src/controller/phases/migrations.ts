@@ -5,7 +5,7 @@ import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
-import { planSiteRole } from '../site/role.ts';
+import { servingOf } from '../../release/serving.ts';
 import type { AdmitStep } from '../../release/state.ts';
 
 /**
@@ -14,8 +14,6 @@ import type { AdmitStep } from '../../release/state.ts';
  */
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
-  const ofSite = planSiteRole(input);
-  if (ofSite !== undefined) return ofSite;
   const set = desired.latest.migrationSet;
   // A new controller learns only from a run that the refused version's migrations are applied.
   const isUnknown = set !== undefined && observed.migrations.state === 'unknown';
@@ -27,8 +25,8 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
 }
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
-  const { active, latest, replicaSite } = input.desired;
-  const isDue = (active !== latest || replicaSite !== undefined) && !isDatabaseHeld(input);
+  const { active, latest } = input.desired;
+  const isDue = (active !== latest || servingOf(input.desired).idle !== undefined) && !isDatabaseHeld(input);
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
   if (isDue && serversMayDiffer(input)) return wait('wait until the database servers have the same values');
@@ -99,9 +97,9 @@ function blockerOf(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
   if (database.state !== 'ready' || database.hasNewSettings === true) return 'wait for the database';
   if (migrations.set === set) return undefined;
-  // A replica's active version has never run here, so it has no contract to wait for.
+  // An idle application's active version has never run here, so it has no contract to wait for.
   if (migrations.state !== 'running')
-    return input.desired.replicaSite === undefined ? waitsForContract(input) : undefined;
+    return servingOf(input.desired).idle === undefined ? waitsForContract(input) : undefined;
   if (migrations.problem !== undefined) return `wait for the previous run, which ${migrations.problem}`;
   return `wait for the previous run${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }

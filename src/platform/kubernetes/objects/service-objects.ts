@@ -35,7 +35,7 @@ export interface ServiceInput extends InstancePodInput {
   readonly exists: boolean;
   /** Whether it already starts several pods together. Otherwise that waits for its next release, so that an upgrade changes nothing. */
   readonly hasSurge?: boolean;
-  /** The site is a replica, so not even an autoscaler may start pods. */
+  /** Nothing of the application is to run, so not even an autoscaler may start pods. */
   readonly isIdle?: boolean;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
