@@ -2,7 +2,7 @@
 import type { BackupNowOptions, KeyOptions } from '../backup/backup.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { AddCommand } from '../command.ts';
-import { onCluster, ENVIRONMENT_ARGUMENT } from './define.ts';
+import { onCluster } from './define.ts';
 
 export const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
 export const COPY_LOGIN = ['--copy-login', 'on a cluster: as for deploy'] as const;
