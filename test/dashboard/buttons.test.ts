@@ -69,7 +69,8 @@ for (const [action, change] of Object.values(BUTTONS))
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-buttons-'));
     t.after(() => rm(folder, { recursive: true, force: true }));
     await writeFile(join(folder, 'holdfast.yaml'), FILE);
-    const [{ signal }, output] = [t, new PassThrough().resume() as NodeJS.WriteStream];
+    const { signal } = t;
+    const output = new PassThrough().resume() as unknown as NodeJS.WriteStream;
     const context: CommandContext = {
       cwd: '/',
       env: {},

@@ -475,12 +475,12 @@ spec:
                               - continue
                               - wait
                               - abort
-                            description: "What a step does if the new version got too few requests to be judged. Default: continue."
+                            description: "What a step does if the new version got too few requests to be judged, and did no worse on them. Default: continue."
                           userHeader:
                             type: string
                             pattern: ^[A-Za-z][A-Za-z0-9-]*$
                             maxLength: 100
-                            description: The request header that identifies a user, for a stateless service whose clients keep no cookies.
+                            description: The request header that identifies a user, for a stateless service whose clients keep no cookies. Without it, each of their requests may reach either version.
                       databaseAccount:
                         type: boolean
                         description: With false, the service gets no database account and no DATABASE_ variables.
@@ -1804,6 +1804,9 @@ spec:
                 state:
                   type: string
                   description: ready, changing or failing.
+                idle:
+                  type: string
+                  description: Why no service, job or ledger runs here, if none is meant to.
                 services:
                   type: array
                   items:
@@ -1960,6 +1963,28 @@ spec:
                                 type: integer
                                 format: int64
                                 description: The p99 of its response times, in ms.
+                      verdicts:
+                        type: array
+                        description: The steps of its last canary that have ended. They are reported until the next release.
+                        items:
+                          type: object
+                          description: How one step ended.
+                          properties:
+                            share:
+                              type: integer
+                              format: int64
+                              description: The percentage of the step.
+                            since:
+                              type: integer
+                              format: int64
+                              description: When it began, in ms since the epoch.
+                            outcome:
+                              type: string
+                              description: passed, unjudged or failed.
+                            reason:
+                              type: string
+                              description: The figures, or why it was not judged.
+                        x-kubernetes-list-type: atomic
                       instances:
                         type: array
                         items:
