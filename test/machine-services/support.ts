@@ -1,5 +1,5 @@
 /** Shared helpers of the service tests: small application files, and waiting for a status. */
-import { controlClient } from '../../src/client/machine/control-client.ts';
+import { controlClient, NotRunning } from '../../src/client/machine/control-client.ts';
 import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../../src/platform/status.ts';
 import type { AppFolder } from '../support/app-folder.ts';
@@ -25,7 +25,10 @@ export async function statusWhen(
   let tables = '';
   let stuck = AbortSignal.timeout(STEP_TIMEOUT_MS);
   for (;;) {
-    const status = await client.status('full');
+    const status = await client.status('full').catch((error: unknown) => {
+      // The controller of an `up` that was just started does not listen yet.
+      if (!(error instanceof NotRunning)) throw error;
+    });
     if (status !== undefined && isSo(status)) return status;
     const now = String(status?.services.map(({ epoch }) => epoch));
     if (now !== tables) stuck = AbortSignal.timeout(STEP_TIMEOUT_MS);
