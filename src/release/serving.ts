@@ -59,7 +59,9 @@ export function servingOf({
 }: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries'>): Serving {
   if (replicaSite !== undefined)
     return { idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo }, services: [] };
-  return { services: Object.entries(withoutEnded(canaries)).map(([service, canary]) => fromCanary(service, canary)) };
+  return {
+    services: Object.entries(withoutEnded(canaries)).map(([service, canary]) => fromCanary(service, canary)),
+  };
 }
 
 function fromCanary(service: string, canary: Canary): SideBySide {

@@ -68,7 +68,8 @@ class Traffic {
   flawAt = Infinity;
   #victims = 0;
   /** The responses that later samples will count, by their second. */
-  #late: { at: number; version: 'stable' | 'canary'; count: (into: ReturnType<typeof counters>) => void }[] = [];
+  #late: { at: number; version: 'stable' | 'canary'; count: (into: ReturnType<typeof counters>) => void }[] =
+    [];
   readonly #scenario: Scenario;
   readonly #random: () => number;
   readonly #world;
@@ -85,12 +86,30 @@ class Traffic {
     this.#world = {
       users: Array.from({ length: scenario.users }, client),
       median: 20 + 100 * random(),
-      usual: { error: sometimes(0.005), rejected: sometimes(0.05), redirected: sometimes(0.1), abandoned: sometimes(0.02), hang: sometimes(0.001), slow: sometimes(0.02) },
+      usual: {
+        error: sometimes(0.005),
+        rejected: sometimes(0.05),
+        redirected: sometimes(0.1),
+        abandoned: sometimes(0.02),
+        hang: sometimes(0.001),
+        slow: sometimes(0.02),
+      },
       warmUp: { length: 6 * random(), errors: sometimes(0.1) },
       // The controller notices most failovers after a few seconds, and each version takes its own time to reconnect.
-      failover: { ...incident(20), writes: 0.1 + 0.9 * random(), noticed: random() < 0.8 ? 1 + 4 * random() : Infinity, stable: 6 * random(), canary: 6 * random() },
+      failover: {
+        ...incident(20),
+        writes: 0.1 + 0.9 * random(),
+        noticed: random() < 0.8 ? 1 + 4 * random() : Infinity,
+        stable: 6 * random(),
+        canary: 6 * random(),
+      },
       burst: incident(30),
-      crawlers: [90, 20].map((longest) => ({ ...incident(longest), ...client(), perSecond: 1 + 19 * random(), isAnonymous: random() < 0.3 })),
+      crawlers: [90, 20].map((longest) => ({
+        ...incident(longest),
+        ...client(),
+        perSecond: 1 + 19 * random(),
+        isAnonymous: random() < 0.3,
+      })),
     };
   }
 
@@ -109,7 +128,11 @@ class Traffic {
       const version = (client?.slot ?? 100 * random()) < share ? 'canary' : 'stable';
       if (this.#victims >= victims) return;
       const flaw = version === 'canary' ? this.#flaw(second, share, client === undefined) : undefined;
-      this.#count(seen[version], { second, version, load, group: client?.group ?? CLIENT_GROUPS }, flaw ?? outcome ?? this.#usualOutcome(second, version, load));
+      this.#count(
+        seen[version],
+        { second, version, load, group: client?.group ?? CLIENT_GROUPS },
+        flaw ?? outcome ?? this.#usualOutcome(second, version, load),
+      );
     };
     // A visit is a page with its assets, so its three requests come together.
     for (let visits = this.#arrivals((perSecond * load) / 3); visits > 0; visits -= 1) {
@@ -130,7 +153,8 @@ class Traffic {
 
   #flaw(second: number, share: number, isAnonymous: boolean): Outcome | undefined {
     const outcome = this.#scenario.flaw?.({ share, isAnonymous, chance: this.#random() });
-    if (outcome !== undefined) [this.flawAt, this.#victims] = [Math.min(this.flawAt, second), this.#victims + 1];
+    if (outcome !== undefined)
+      [this.flawAt, this.#victims] = [Math.min(this.flawAt, second), this.#victims + 1];
     return outcome;
   }
 
@@ -138,7 +162,8 @@ class Traffic {
     const { usual, failover, warmUp } = this.#world;
     const isDown = second >= failover.from && second < failover.from + failover.length + failover[version];
     const isCold = version === 'canary' && second < warmUp.length;
-    let chance = this.#random() - (isDown ? failover.writes : 0) - (isCold ? warmUp.errors : 0) - (load > 1 ? 0.03 : 0);
+    let chance =
+      this.#random() - (isDown ? failover.writes : 0) - (isCold ? warmUp.errors : 0) - (load > 1 ? 0.03 : 0);
     for (const outcome of ['error', 'rejected', 'redirected', 'abandoned', 'hang', 'slow'] as const)
       if ((chance -= usual[outcome]) < 0) return outcome;
     return 'served';
@@ -146,7 +171,12 @@ class Traffic {
 
   #count(
     seen: ReturnType<typeof counters>,
-    { second, version, load, group }: { second: number; version: 'stable' | 'canary'; load: number; group: number },
+    {
+      second,
+      version,
+      load,
+      group,
+    }: { second: number; version: 'stable' | 'canary'; load: number; group: number },
     outcome: Outcome,
   ): void {
     const [{ median, warmUp }, random] = [this.#world, this.#random];
@@ -155,10 +185,16 @@ class Traffic {
     if (outcome === 'abandoned') seen.abandoned += 1;
     if (outcome === 'hang') return;
     const slowdown = load * (version === 'canary' && second < warmUp.length ? 5 : 1);
-    const ms = outcome === 'slow' ? 1_000 + 20_000 * random() ** 2 : median * slowdown * Math.exp(random() + random() + random() - 1.5);
+    const ms =
+      outcome === 'slow'
+        ? 1_000 + 20_000 * random() ** 2
+        : median * slowdown * Math.exp(random() + random() + random() - 1.5);
     const count = (into: typeof seen): void => {
       into.unanswered -= 1;
-      increment(into.latency, LATENCY_BOUNDS.findIndex((bound) => ms < bound));
+      increment(
+        into.latency,
+        LATENCY_BOUNDS.findIndex((bound) => ms < bound),
+      );
       if (outcome === 'error') into.errors += 1;
       else increment(into[outcome === 'rejected' || outcome === 'redirected' ? outcome : 'served'], group);
     };
@@ -188,8 +224,22 @@ export function simulateRelease(seed: number, scenario: Scenario): Result {
       failsThreshold ||= sums.canary.requests >= 100 && fresh > old + 0.01;
       if (sample.isOutage === true) continue;
       const comparison = compareVersions(samples, at, step);
-      const evidence = { watchedFor: (watchedFor += SAMPLE_MS), downFor: NONE, crashes: NONE, comparison, smoke: { state: 'passed' } } as const;
-      const facts = { canary, steps, evidence, request: undefined, isRouted: true, unready: undefined, hasNewerSessions: false };
+      const evidence = {
+        watchedFor: (watchedFor += SAMPLE_MS),
+        downFor: NONE,
+        crashes: NONE,
+        comparison,
+        smoke: { state: 'passed' },
+      } as const;
+      const facts = {
+        canary,
+        steps,
+        evidence,
+        request: undefined,
+        isRouted: true,
+        unready: undefined,
+        hasNewerSessions: false,
+      };
       canary = afterVerdict(canary, verdictOf(facts), second * 1_000);
     }
   }

@@ -165,7 +165,9 @@ const rollout = group('steps, hold, pauseAt, lowTraffic, userHeader', {
   lowTraffic: z
     .enum(['continue', 'wait', 'abort'], { error: 'continue, wait or abort' })
     .default('continue')
-    .describe('What a step does if the new version got too few requests to be judged, and did no worse on them.'),
+    .describe(
+      'What a step does if the new version got too few requests to be judged, and did no worse on them.',
+    ),
   userHeader: headerName
     .toLowerCase()
     .optional()

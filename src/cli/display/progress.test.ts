@@ -32,7 +32,7 @@ test("without a terminal, each of a canary's steps and pauses is printed once", 
   );
 });
 
-test("every verdict is printed once, also on a terminal and after the canary has ended, but none of an earlier release", () => {
+test('every verdict is printed once, also on a terminal and after the canary has ended, but none of an earlier release', () => {
   const stream = Object.assign(new PassThrough(), { isTTY: true, columns: 80 });
   const progress = new Progress(stream as unknown as NodeJS.WriteStream, '', () => []);
   const earlier = [{ share: 10, since: 1, outcome: 'passed', reason: 'earlier' }] as const;

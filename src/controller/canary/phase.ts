@@ -37,7 +37,9 @@ export function planCanaries(input: PhaseInput): PhasePlan<ReleaseStep> {
   const judged = judgeCanaries(input);
   const planned = judged.map((one) => ({ ...one, next: nextState(one, input) }));
   const canaries = {
-    ...Object.fromEntries(Object.entries(input.desired.canaries ?? {}).filter(([, { hasEnded }]) => hasEnded)),
+    ...Object.fromEntries(
+      Object.entries(input.desired.canaries ?? {}).filter(([, { hasEnded }]) => hasEnded),
+    ),
     ...Object.fromEntries(
       planned.flatMap(({ service, next }) => (next === undefined ? [] : [[service.name, next] as const])),
     ),
@@ -87,7 +89,8 @@ function decide(facts: CanaryFacts, now: number): Verdict {
 export function describeCanary({ service, canary, verdict }: JudgedCanary): string {
   if (isRolledBack(canary) || verdict?.kind === 'abort')
     return `its canary was rolled back: ${(verdict ?? canary).reason}`;
-  if (canary.phase === 'promoted') return `the new version has all users${verdict === undefined ? '' : `: ${verdict.reason}`}`;
+  if (canary.phase === 'promoted')
+    return `the new version has all users${verdict === undefined ? '' : `: ${verdict.reason}`}`;
   const advice = verdict?.kind === 'pause' ? `. To continue: holdfast rollout promote ${service.name}` : '';
   return `canary at ${canary.share} %${verdict === undefined ? '' : `: ${verdict.reason}`}${advice}`;
 }

@@ -13,7 +13,10 @@ import { describeCanary, judgeCanaries, type JudgedCanary } from './phase.ts';
 
 /** The verdicts outlast the canary, so that a command that follows it cannot miss the last one. */
 export function canaryStatus(name: string, input: PhaseInput): Pick<ServiceStatus, 'rollout' | 'verdicts'> {
-  return defined({ rollout: rolloutOf(name, input), verdicts: canaryOf(input.desired.canaries, name)?.verdicts });
+  return defined({
+    rollout: rolloutOf(name, input),
+    verdicts: canaryOf(input.desired.canaries, name)?.verdicts,
+  });
 }
 
 function rolloutOf(name: string, input: PhaseInput): RolloutStatus | undefined {

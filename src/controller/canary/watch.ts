@@ -69,7 +69,8 @@ function awaitsOthers(input: PhaseInput): boolean {
   if (active === undefined || active.app.smoke.length === 0) return false;
   return listeningServices(active.app).some(({ name }) => {
     const own = observed.instances.filter(({ service }) => service === name);
-    if (canaryOf(withoutEnded(canaries), name) !== undefined || own.some(({ failed }) => failed)) return false;
+    if (canaryOf(withoutEnded(canaries), name) !== undefined || own.some(({ failed }) => failed))
+      return false;
     const ready = own.filter(({ state }) => state === 'ready');
     return ready.length === 0 || ready.some(({ template }) => template !== active.templates[name]);
   });
@@ -142,13 +143,19 @@ class StageWatch {
    * the step's first seconds, and what an earlier controller has seen.
    * @returns whether any worker was read
    */
-  #count({ canary, isRouted }: CanaryFacts, readings: readonly VersionCounters[], isOutage: boolean): boolean {
+  #count(
+    { canary, isRouted }: CanaryFacts,
+    readings: readonly VersionCounters[],
+    isOutage: boolean,
+  ): boolean {
     const parts = readings
       .filter(({ worker }) => isRouted || this.#readings.has(worker))
       .map((now) => {
         const last = this.#readings.get(now.worker);
         this.#readings.set(now.worker, now);
-        return eachVersion((version) => trafficBetween(last, now, { service: this.service, version, ids: canary[`${version}Ids`] }));
+        return eachVersion((version) =>
+          trafficBetween(last, now, { service: this.service, version, ids: canary[`${version}Ids`] }),
+        );
       });
     const traffic = eachVersion((version) => combined(parts.map((part) => part[version])));
     this.#samples = withSample(this.#samples, { ...traffic, at: this.#clock, isOutage });

@@ -10,6 +10,7 @@ import type { RouterSpec } from './config/router-spec.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './config/router-tls.ts';
 import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from '../../protocol/percent-decoding.ts';
+import { GRPC_SCRIPT, GRPC_SCRIPT_FILE } from './config/grpc-status.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
 import { LATENCY_MAP, LATENCY_MAP_FILE } from './config/latency-lines.ts';
@@ -53,6 +54,7 @@ export class RouterFiles {
     await this.#write(join(this.#folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await this.#write(join(this.#folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
     await this.#write(join(this.#folder, DECODING_SCRIPT_FILE), DECODING_SCRIPT);
+    await this.#write(join(this.#folder, GRPC_SCRIPT_FILE), GRPC_SCRIPT);
     await this.#write(join(this.#folder, LATENCY_MAP_FILE), LATENCY_MAP);
   }
 

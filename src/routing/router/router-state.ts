@@ -53,11 +53,16 @@ export const versionCounters = z.object({
   /** Identifies the worker process. Each one counts from zero. */
   worker: z.string(),
   /** By `SERVICE:INSTANCE`. */
-  servers: z.record(z.string(), z.object({
-requests: z.int(), errors: z.int(),
-/** The requests without a final status so far, which includes those that were upgraded. */
-unanswered: z.int().optional(),
-abandoned: z.int().optional() })),
+  servers: z.record(
+    z.string(),
+    z.object({
+      requests: z.int(),
+      errors: z.int(),
+      /** The requests without a final status so far, which includes those that were upgraded. */
+      unanswered: z.int().optional(),
+      abandoned: z.int().optional(),
+    }),
+  ),
   /** Histograms by `SERVICE:stable` and `SERVICE:canary`. */
   latency: z.record(z.string(), z.array(z.int())),
   /** The responses of each client group, by `SERVICE:VERSION:OUTCOME`. */

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { anyScenario, simulateRelease, type Outcome, type Scenario } from '../../../test/canary/simulated-release.ts';
+import {
+  anyScenario,
+  simulateRelease,
+  type Outcome,
+  type Scenario,
+} from '../../../test/canary/simulated-release.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 import { compareVersions, SAMPLE_MS, type Comparison } from './compare.ts';
 import { NO_TRAFFIC, type VersionTraffic } from './traffic.ts';
 
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => (FIRST_SEED - 1) * 1_000 + at + 1);
+const seeds = (count: number): number[] =>
+  Array.from({ length: count }, (_, at) => (FIRST_SEED - 1) * 1_000 + at + 1);
 const HOLD = inSoak(120_000, 30_000);
 
 test('of 1,000 good releases at most one is rolled back, where a plain threshold rolls back many', (t) => {
@@ -20,8 +26,14 @@ test('of 1,000 good releases at most one is rolled back, where a plain threshold
 
 const BUSY = { perSecond: 40, users: 200, anonymous: 0.3, hold: HOLD, hasIncidents: false };
 const always = (outcome: Outcome) => (): Outcome => outcome;
-const some = (part: number, outcome: Outcome): NonNullable<Scenario['flaw']> => ({ chance }) => (chance < part ? outcome : undefined);
-const atLast = (outcome: Outcome): NonNullable<Scenario['flaw']> => ({ share }) => (share === 100 ? outcome : undefined);
+const some =
+  (part: number, outcome: Outcome): NonNullable<Scenario['flaw']> =>
+  ({ chance }) =>
+    chance < part ? outcome : undefined;
+const atLast =
+  (outcome: Outcome): NonNullable<Scenario['flaw']> =>
+  ({ share }) =>
+    share === 100 ? outcome : undefined;
 
 // The routers count gRPC's failures as errors, which test/routing/canary.test.ts shows.
 for (const [name, scenario] of Object.entries<Partial<Scenario>>({
@@ -41,21 +53,33 @@ for (const [name, scenario] of Object.entries<Partial<Scenario>>({
   'responds with 404 only with all users': { anonymous: 1, flaw: atLast('rejected') },
 }))
   test(`a version that ${name} is rolled back within a minute`, (t) => {
-    const times = seeds(inSoak(1_000, 10)).map((seed) => {
-      const { canary, endedAt, flawAt } = simulateRelease(seed, { ...BUSY, ...scenario });
-      return canary.hasFailed ? endedAt - flawAt : Infinity;
-    }).toSorted((a, b) => a - b);
+    const times = seeds(inSoak(1_000, 10))
+      .map((seed) => {
+        const { canary, endedAt, flawAt } = simulateRelease(seed, { ...BUSY, ...scenario });
+        return canary.hasFailed ? endedAt - flawAt : Infinity;
+      })
+      .toSorted((a, b) => a - b);
     t.diagnostic(`median ${times[times.length / 2]} s, longest ${times.at(-1)} s`);
-    assert.deepEqual(times.filter((seconds) => seconds > 60), []);
+    assert.deepEqual(
+      times.filter((seconds) => seconds > 60),
+      [],
+    );
   });
 
 test('an application without any traffic gets its release, and no step is said to have passed', () => {
   const { canary } = simulateRelease(1, { ...BUSY, perSecond: 0 });
-  assert.deepEqual([canary.phase, canary.verdicts?.map(({ outcome }) => outcome)], ['promoted', ['unjudged', 'unjudged', 'unjudged']]);
+  assert.deepEqual(
+    [canary.phase, canary.verdicts?.map(({ outcome }) => outcome)],
+    ['promoted', ['unjudged', 'unjudged', 'unjudged']],
+  );
 });
 
 /** Compares samples in which the old version has ten good requests each, after `silence` ms more. */
-function compared(traffic: readonly Partial<VersionTraffic>[], silence = 0, old: Partial<VersionTraffic> = {}): Comparison {
+function compared(
+  traffic: readonly Partial<VersionTraffic>[],
+  silence = 0,
+  old: Partial<VersionTraffic> = {},
+): Comparison {
   const samples = traffic.map((canary, at) => ({
     at: (at + 1) * SAMPLE_MS,
     stable: { ...NO_TRAFFIC, requests: 10, served: [10], ...old },
@@ -71,7 +95,8 @@ test('a version that did worse on a few requests stays in doubt, but one stray e
     [1, 1, 'doubt'],
     [2, 6, 'doubt'],
     [6, 60, 'doubt'],
-    [1, 10, 'fine'],
+    [1, 10, 'doubt'],
+    [1, 25, 'fine'],
   ] as const)
     assert.equal(finding(compared([{ requests, errors }], 600_000)), expected, `${errors} of ${requests}`);
   assert.equal(finding(compared([{ requests: 3, rejected: [3] }], 600_000)), 'doubt');
@@ -82,6 +107,7 @@ test('a request that hangs is a failure, unless it is answered after all or the 
   assert.equal(finding(compared([waiting], 60_000)), 'worse');
   assert.equal(finding(compared([waiting, { unanswered: -5 }], 60_000)), 'fine');
   assert.equal(finding(compared([waiting], 60_000, { unanswered: 10 })), 'fine');
+  assert.equal(finding(compared([{ requests: 5, errors: 2 }], 60_000, { unanswered: 10 })), 'doubt');
 });
 
 test('a version that stops answering is rolled back, although its waiting clients send nothing more', () => {

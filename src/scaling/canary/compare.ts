@@ -4,8 +4,16 @@
  */
 import { total } from '../../base/latency-buckets.ts';
 import { ALL_USERS, type Canary } from './canary.ts';
-import { describeFailures, FAILURES, symptomsOf, type Count, type Symptom } from './symptoms.ts';
-import { combined, NO_TRAFFIC, withHangs, withoutOutages, type Baseline, type TrafficSample, type VersionTraffic } from './traffic.ts';
+import { describeFailures, ERRORS, FAILURES, symptomsOf, type Count, type Symptom } from './symptoms.ts';
+import {
+  combined,
+  NO_TRAFFIC,
+  withHangs,
+  withoutOutages,
+  type Baseline,
+  type TrafficSample,
+  type VersionTraffic,
+} from './traffic.ts';
 
 /** The time between two samples, in ms. */
 export const SAMPLE_MS = 2_000;
@@ -22,6 +30,8 @@ const LATEST_MS = { doubt: 20_000, proof: 60_000 } as const;
 const EVIDENCE = { proof: 12, suspicion: 3 } as const;
 /** Fewer bad responses than this are no pattern. */
 const LEAST_BAD = 3;
+/** One stray failure is forgiven after 20 requests. */
+const FEW_MARGIN = 0.05;
 /** This many requests show what is usual for a version. */
 const USUAL_REQUESTS = 20;
 const BUSY_PER_SECOND = 5;
@@ -58,7 +68,10 @@ export function compareVersions(
 ): Comparison {
   const settled = withHangs(all, now);
   const samples = withoutOutages(settled);
-  const [stable, canary] = [combined(samples.map((one) => one.stable)), combined(samples.map((one) => one.canary))];
+  const [stable, canary] = [
+    combined(samples.map((one) => one.stable)),
+    combined(samples.map((one) => one.canary)),
+  ];
   const old = combined([earlier?.traffic ?? NO_TRAFFIC, stable]);
   // In the last step the old version only gets assets and old sessions, which are not comparable.
   const isAlone = share === ALL_USERS;
@@ -82,7 +95,9 @@ export function compareVersions(
 }
 
 function servedPerSecond(samples: readonly TrafficSample[], now: number, ms: number): number {
-  const served = samples.map(({ at, stable, canary }) => (now - at < ms ? total(stable.served) + total(canary.served) : 0));
+  const served = samples.map(({ at, stable, canary }) =>
+    now - at < ms ? total(stable.served) + total(canary.served) : 0,
+  );
   return (1_000 * total(served)) / Math.max(SAMPLE_MS, Math.min(now, ms));
 }
 
@@ -95,10 +110,12 @@ function rateOf({ bad, of }: Count): number {
   return bad / Math.max(1, of);
 }
 
-/** Statistics can prove nothing about a few requests, so failing one more than its due is enough, or a fifth more of them. */
+/** Statistics can prove nothing about a few requests, so the plain rates are compared. */
 function didWorseOnFew(canary: VersionTraffic, old: VersionTraffic): boolean {
-  const [{ bad, of }, usual] = [FAILURES.canary(canary), rateOf(FAILURES.old(old))];
-  return of < LEAST_REQUESTS && bad > Math.min(1 + of * (usual + 0.05), of * (usual + 0.2));
+  return (
+    canary.requests < LEAST_REQUESTS &&
+    [FAILURES, ERRORS].some((kind) => rateOf(kind.canary(canary)) > rateOf(kind.old(old)) + FEW_MARGIN)
+  );
 }
 
 /** Whether the new version has only failed for longer than an incident. Clients that wait for it send no further evidence. */
@@ -108,7 +125,8 @@ function hasStopped(
   now: number,
   old: VersionTraffic,
 ): boolean {
-  const successes = ({ canary }: TrafficSample): number => canary.requests - canary.errors - canary.unanswered;
+  const successes = ({ canary }: TrafficSample): number =>
+    canary.requests - canary.errors - canary.unanswered;
   const lastSuccess = all.findLast((one) => successes(one) > 0)?.at ?? 0;
   const failing = samples.filter(({ at, canary }) => at >= lastSuccess && FAILURES.canary(canary).bad > 0);
   const failures = total(failing.map(({ canary }) => FAILURES.canary(canary).bad));
@@ -120,8 +138,13 @@ function hasStopped(
 }
 
 /** A step ends neither during an outage, nor if outages have left too little of its traffic. */
-function outageIn(all: readonly TrafficSample[], kept: readonly TrafficSample[], now: number): string | undefined {
-  const requests = (samples: readonly TrafficSample[]): number => total(samples.map(({ canary }) => canary.requests));
+function outageIn(
+  all: readonly TrafficSample[],
+  kept: readonly TrafficSample[],
+  now: number,
+): string | undefined {
+  const requests = (samples: readonly TrafficSample[]): number =>
+    total(samples.map(({ canary }) => canary.requests));
   const last = all.at(-1);
   const isCurrent = last !== kept.at(-1) && now - (last?.at ?? 0) < LATEST_MS.doubt;
   const isMost = requests(kept) < LEAST_REQUESTS && requests(all) >= 2 * LEAST_REQUESTS;
@@ -142,7 +165,8 @@ function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Findin
   if (sumOf(rows).bad < LEAST_BAD) return undefined;
   const latest = (ms: number): Row[] => rows.filter(({ at }) => (rows.at(-1)?.at ?? 0) - at < ms);
   // A version that nobody has seen fail is presumed to work.
-  const reference = symptom.isFailure && usual.bad === 0 ? { bad: 0, of: Math.max(usual.of, USUAL_REQUESTS) } : usual;
+  const reference =
+    symptom.isFailure && usual.bad === 0 ? { bad: 0, of: Math.max(usual.of, USUAL_REQUESTS) } : usual;
   const evidenceIn = (part: readonly Row[], forgives: boolean): number => {
     const kept = (kind: 'beside' | 'alone'): Row[] => {
       const own = part.filter(({ old }) => old.of > 0 === (kind === 'beside'));
@@ -153,7 +177,9 @@ function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Findin
       evidence([{ ...sumOf(kept('alone')), old: reference }], symptom.margin.alone),
     );
   };
-  const lasting = symptom.isProof ? Math.max(evidenceIn(rows, true), evidenceIn(latest(LATEST_MS.proof), true)) : 0;
+  const lasting = symptom.isProof
+    ? Math.max(evidenceIn(rows, true), evidenceIn(latest(LATEST_MS.proof), true))
+    : 0;
   if (lasting > EVIDENCE.proof) return 'proof';
   const recent = latest(LATEST_MS.doubt);
   const seen = sumOf(recent);

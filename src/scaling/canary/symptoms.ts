@@ -36,13 +36,20 @@ interface Totals {
 const LATE_BUCKET = LATENCY_BOUNDS.indexOf(HANG_MS) + 1;
 
 export const FAILURES = {
-  canary: ({ errors, unanswered, requests }: VersionTraffic): Count => ({ bad: errors + unanswered, of: requests }),
+  canary: ({ errors, unanswered, requests }: VersionTraffic): Count => ({
+    bad: errors + unanswered,
+    of: requests,
+  }),
   /** The old version's late responses excuse as many that hang, because a long poll looks the same until it ends. */
   old: ({ errors, unanswered, requests, latency }: VersionTraffic): Count => ({
     bad: Math.min(requests, errors + unanswered + total(latency.slice(LATE_BUCKET))),
     of: requests,
   }),
 };
+
+const errorsOf = ({ errors: bad, requests: of }: VersionTraffic): Count => ({ bad, of });
+/** Long polls excuse no errors. */
+export const ERRORS = { canary: errorsOf, old: errorsOf };
 
 export function describeFailures(canary: VersionTraffic, old: VersionTraffic): string {
   const failed = ({ errors, unanswered, requests }: VersionTraffic): string =>
@@ -56,15 +63,18 @@ function part({ bad, of }: Count): string {
 
 export function symptomsOf(totals: Totals): Symptom[] {
   const { old, canary } = totals;
-  const abandoned = ({ abandoned: bad, requests: of }: VersionTraffic): Count => ({ bad: Math.min(bad, of), of });
+  const abandoned = ({ abandoned: bad, requests: of }: VersionTraffic): Count => ({
+    bad: Math.min(bad, of),
+    of,
+  });
   return [
-    {
-      ...FAILURES,
+    ...[FAILURES, ERRORS].map((counts): Symptom => ({
+      ...counts,
       margin: { beside: 0.01, alone: 0.05 },
       isProof: true,
       isFailure: true,
       describe: () => describeFailures(canary, old),
-    },
+    })),
     slowness(totals),
     // Closing a stream or cancelling a search is abandoning too, so only a large difference counts.
     {
@@ -84,7 +94,10 @@ function slowness({ old, canary }: Totals): Symptom {
   const p95 = percentile(old.latency, 95);
   const limit = Number.isNaN(p95) ? Infinity : Math.max(2 * p95, p95 + NOTICEABLE_MS);
   const fastBuckets = 1 + LATENCY_BOUNDS.filter((bound) => bound < limit).length;
-  const slow = ({ latency }: VersionTraffic): Count => ({ bad: total(latency.slice(fastBuckets)), of: total(latency) });
+  const slow = ({ latency }: VersionTraffic): Count => ({
+    bad: total(latency.slice(fastBuckets)),
+    of: total(latency),
+  });
   return {
     canary: slow,
     old: slow,
@@ -102,16 +115,22 @@ const EVERYBODY = [...IDENTIFIED, CLIENT_GROUPS];
  * A client decides itself what it asks for. An identified one meets only one version, so the worst are left out. The others'
  * requests are divided at random, so a crawler among them meets both, until the last step.
  */
-function refusals(kind: 'rejected' | 'redirected', { old, canary, isAlone, hasCollapsed }: Totals): Symptom[] {
+function refusals(
+  kind: 'rejected' | 'redirected',
+  { old, canary, isAlone, hasCollapsed }: Totals,
+): Symptom[] {
   if (total(canary[kind]) === 0) return [];
-  const among = (groups: readonly number[]) => (traffic: VersionTraffic): Count => {
-    const count = { bad: 0, of: 0 };
-    for (const group of groups) {
-      count.bad += traffic[kind][group] ?? 0;
-      count.of += (traffic.served[group] ?? 0) + (traffic.redirected[group] ?? 0) + (traffic.rejected[group] ?? 0);
-    }
-    return count;
-  };
+  const among =
+    (groups: readonly number[]) =>
+    (traffic: VersionTraffic): Count => {
+      const count = { bad: 0, of: 0 };
+      for (const group of groups) {
+        count.bad += traffic[kind][group] ?? 0;
+        count.of +=
+          (traffic.served[group] ?? 0) + (traffic.redirected[group] ?? 0) + (traffic.rejected[group] ?? 0);
+      }
+      return count;
+    };
   const worstFirst = IDENTIFIED.toSorted((a, b) => (canary[kind][b] ?? 0) - (canary[kind][a] ?? 0));
   const all = among(EVERYBODY);
   const common = {

@@ -70,7 +70,10 @@ function addTo(sums: number[], counts: readonly number[]): void {
 }
 
 /** Samples in which nothing happened are not kept, so that silence cannot push failures out. */
-export function withSample(samples: readonly TrafficSample[], sample: TrafficSample): readonly TrafficSample[] {
+export function withSample(
+  samples: readonly TrafficSample[],
+  sample: TrafficSample,
+): readonly TrafficSample[] {
   const isEmpty = [sample.stable, sample.canary].every(
     ({ requests, errors, unanswered, abandoned }) => requests + errors + abandoned === 0 && unanswered === 0,
   );
@@ -93,11 +96,17 @@ export function withHangs(samples: readonly TrafficSample[], now: number): Traff
     return newestFirst.toReversed();
   };
   const [stable, canary] = [settle('stable'), settle('canary')];
-  return samples.map((one, at) => ({ ...one, stable: stable[at] ?? NO_TRAFFIC, canary: canary[at] ?? NO_TRAFFIC }));
+  return samples.map((one, at) => ({
+    ...one,
+    stable: stable[at] ?? NO_TRAFFIC,
+    canary: canary[at] ?? NO_TRAFFIC,
+  }));
 }
 
 export function withoutOutages(samples: readonly TrafficSample[]): TrafficSample[] {
-  const rates = samples.filter(({ stable }) => stable.requests > 0).map(({ stable }) => stable.errors / stable.requests);
+  const rates = samples
+    .filter(({ stable }) => stable.requests > 0)
+    .map(({ stable }) => stable.errors / stable.requests);
   const usual = rates.toSorted((a, b) => a - b)[Math.floor((rates.length - 1) / 2)] ?? 0;
   const outages = samples.filter(({ isOutage, stable: { errors, requests } }) => {
     const expected = usual * requests;

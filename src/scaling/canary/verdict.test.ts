@@ -69,7 +69,10 @@ test('the last step stays in doubt until a person promotes it', () => {
   const sample = { at: 0, stable: NO_TRAFFIC, canary: { ...NO_TRAFFIC, requests: 2, errors: 2 } };
   const seen = { watchedFor: 600_000, comparison: compareVersions([sample], 0, canary) };
   assert.match(decided(seen, { canary }), /^pause: .*failed 2 of 2 requests/);
-  assert.match(decided(seen, { canary, request: { action: 'promote', stage: stageOf(canary) } }), /^100: .*not judged/);
+  assert.match(
+    decided(seen, { canary, request: { action: 'promote', stage: stageOf(canary) } }),
+    /^100: .*not judged/,
+  );
 });
 
 test('crashes are a reason only if they repeat, and the old version has far fewer', () => {

@@ -38,7 +38,11 @@ export interface CanaryFacts {
 
 export type Verdict =
   | { readonly kind: 'wait' | 'pause' | 'abort'; readonly reason: string; readonly hasFailed?: true }
-  | { readonly kind: 'advance'; readonly to: Pick<Canary, 'phase' | 'share' | 'verdicts' | 'baseline'>; readonly reason: string };
+  | {
+      readonly kind: 'advance';
+      readonly to: Pick<Canary, 'phase' | 'share' | 'verdicts' | 'baseline'>;
+      readonly reason: string;
+    };
 
 /** Identifies a canary without revealing its token. */
 export function canaryId({ token, revision }: Canary): string {
@@ -129,7 +133,10 @@ function afterHold(facts: CanaryFacts, comparison: Comparison): Verdict {
   if (lowTraffic !== 'continue') return { kind: lowTraffic === 'wait' ? 'pause' : 'abort', reason };
   // A larger share may reach some of the users, so only the step to all of them has to wait.
   return isStarved(share, comparison) && nextStep(facts).share === ALL_USERS
-    ? { kind: 'pause', reason: `the service is busy, but its users have not reached the new version; ${comparison.figures}` }
+    ? {
+        kind: 'pause',
+        reason: `the service is busy, but its users have not reached the new version; ${comparison.figures}`,
+      }
     : endStep(facts, comparison, 'unjudged', reason);
 }
 
@@ -179,7 +186,9 @@ export function afterVerdict(canary: Canary, verdict: Verdict, now: number): Can
     share: 0,
     since: now,
     reason,
-    ...(canary.phase === 'serving' && { verdicts: verdictsWith(canary, hasFailed ? 'failed' : 'unjudged', reason) }),
+    ...(canary.phase === 'serving' && {
+      verdicts: verdictsWith(canary, hasFailed ? 'failed' : 'unjudged', reason),
+    }),
     // A drill's instances work, so their users keep their sessions.
     ...(hasFailed && !canary.isDrill && { hasFailed }),
   };

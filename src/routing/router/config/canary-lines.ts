@@ -25,8 +25,6 @@ const HAS_USER = `{ req.cook(${USER_COOKIE}) -m found }`;
 /** Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Elsewhere the other headers and the path must do. */
 const KIND_LINES = [
   '  acl has_destination req.fhdr(sec-fetch-dest) -m found',
-  '  acl is_browser req.fhdr(sec-fetch-dest) -m found',
-  '  acl is_browser req.fhdr(upgrade-insecure-requests) -m found',
   '  http-request set-var(txn.page) bool(true) if { req.fhdr(sec-fetch-dest) -m str document iframe frame } || !has_destination { req.fhdr(accept) -m beg text/html }',
   '  acl is_static path -i -m end .js .mjs .css .wasm .map .woff .woff2 .png .jpg .jpeg .gif .svg .webp .avif .ico',
   `  http-request set-var(txn.asset) bool(true) if !${isSet('page')} has_destination !{ req.fhdr(sec-fetch-dest) -m str empty websocket } || !${isSet('page')} is_static`,
@@ -49,7 +47,9 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
   if (canary === undefined) return [];
   return [
     `  http-request set-var(txn.group) int(${CLIENT_GROUPS})`,
-    ...(stateful === undefined ? userLines(service, canary) : [groupLine(keyLines(stateful.key).key)]),
+    ...(stateful === undefined
+      ? userLines(service, canary)
+      : [`${groupLine(keyLines(stateful.key).key)} unless ${isSet('assigned')}`]),
     ...(canary.failures === undefined ? [] : canary.instances).map(
       (name) =>
         `  http-response deny deny_status 500 if METH_GET { srv_name -m str ${token(name, 'instance')} } { rand(100) lt ${canary.failures} }`,
@@ -80,8 +80,6 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
   // The next worker sets the cookies of a request that is forwarded to it.
   const record = (variable: string, value: string, condition: string): string =>
     `  http-request set-var(txn.${variable}) ${value} if ${condition}${unnamed} !${asset} !${HAS_SUCCESSOR}`;
-  // A browser that has shown no cookie may refuse ours, so its pages and assets can only move together, in the last step.
-  const staysBehind = `${page} is_browser !{ req.fhdr(cookie) -m found }`;
   return [
     ...KIND_LINES,
     record('user', 'uuid', `!${HAS_USER}`),
@@ -89,12 +87,15 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
       (key) => `  http-request set-var(txn.key) ${key}`,
     ),
     groupLine('var(txn.key)'),
-    `  http-request set-var(txn.key) var(txn.user) unless ${staysBehind}`,
-    isLastStep ? `${choose} !${HAS_USER}` : `${groupLine('uuid')} unless ${isSet('key')}`,
+    '  http-request set-var(txn.key) var(txn.user)',
+    ...(isLastStep ? [`${choose} !${HAS_USER}`] : unknownAssetLines(share, choose)),
     `${choose} ${has(newPage)} || !${asset} ${moved} || ${page} ${isDue} || !${asset} !${has(oldPage)} ${isDue}`,
     ...(header === undefined
       ? []
-      : [`  http-request unset-var(txn.canary) if { ${header} -m found }`, `${choose} { ${header} -m found } ${isDue}`]),
+      : [
+          `  http-request unset-var(txn.canary) if { ${header} -m found }`,
+          `${choose} { ${header} -m found } ${isDue}`,
+        ]),
     record('version', `str(${newData})`, `${IS_NEW} !${moved}`),
     record('version', `str(${newPage})`, `${IS_NEW} ${page} !${has(newPage)}`),
     record('version', `str(${oldPage})`, `!${IS_NEW} ${page} !${has(oldPage)}`),
@@ -102,6 +103,24 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
     `  http-response add-header Set-Cookie '${cookie}=%[var(txn.version)]; ${ATTRIBUTES}' if ${isSet('version')}`,
     // A shared cache must give neither a cookie nor the new version's pages to other users.
     `  http-response add-header Cache-Control private if ${isSet('user')} || ${isSet('version')} || ${IS_NEW} !${asset}`,
+  ];
+}
+
+/**
+ * An asset without a cookie goes to the old version, because its page may be older than the canary. It may also belong to a new
+ * page in a browser that refuses cookies, so after a 404 the browser is sent to the new version. That request is not counted.
+ */
+function unknownAssetLines(share: number, choose: string): string[] {
+  if (share === 0) return [];
+  const [marker, unknown] = ['holdfast-version=new', `${isSet('asset')} !${isSet('key')}`];
+  const isRetry = `{ query -m end ${marker} }`;
+  return [
+    // The group without a key must only have requests that are divided at random.
+    `${groupLine('uuid')} if ${unknown}`,
+    `${choose} ${unknown} ${isRetry}`,
+    `  http-request unset-var(txn.began) if ${isRetry}`,
+    `  http-request set-var-fmt(txn.retry) ?%[query]&${marker} if ${unknown} !${isRetry} { req.fhdr(referer) -m found }`,
+    `  http-response redirect code 307 location %[var(txn.retry)] if { status 404 } ${isSet('retry')}`,
   ];
 }
 

@@ -18,6 +18,7 @@ import { accessLogLines } from './access-log.ts';
 import { previewProtocolLines } from './canary-lines.ts';
 import { forwardingLines, peerLines } from './client-address.ts';
 import { exporterSection } from './exporter.ts';
+import { GRPC_SCRIPT_LINE } from './grpc-status.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
@@ -105,6 +106,7 @@ function globalSection(spec: RouterSpec): string[] {
     ...sinceVersion('3.4', '  tune.lua.bool-sample-conversion pre-3.1-bug'),
     INSTANCE_SCRIPT_LINE,
     DECODING_SCRIPT_LINE,
+    GRPC_SCRIPT_LINE,
     ...(hasStickySessions(spec) ? syncScriptLines(sockets.runtime) : []),
     '',
   ];

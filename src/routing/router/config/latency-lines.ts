@@ -5,6 +5,7 @@
  */
 import { token } from '../../../base/haproxy/syntax.ts';
 import { LATENCY_BOUNDS } from '../../../base/latency-buckets.ts';
+import { GRPC_STATUS_LINES } from './grpc-status.ts';
 import { linesOf } from './router-maps.ts';
 import type { BackendSpec } from './router-spec.ts';
 
@@ -27,12 +28,11 @@ export const OUTCOMES = { upgraded: 1, served: 2, redirected: 3, rejected: 4, gr
 /** UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE and DATA_LOSS. The other codes correspond to 4xx. */
 const GRPC_FAILURES = '2 4 12 13 14 15';
 
-/** No rule can read trailers, so gRPC's status is only seen if the call ends before it has sent headers or a message. */
 const OUTCOME_LINES = [
   'status,div(100)',
   `int(${OUTCOMES.served}) if { status 304 }`,
-  `int(${OUTCOMES.rejected}) if { status 200 } { res.hdr_val(grpc-status) gt 0 }`,
-  `int(${OUTCOMES.grpcFailed}) if { status 200 } { res.hdr_val(grpc-status) ${GRPC_FAILURES} }`,
+  `int(${OUTCOMES.rejected}) if { status 200 } { var(txn.grpc) -m int gt 0 }`,
+  `int(${OUTCOMES.grpcFailed}) if { status 200 } { var(txn.grpc) -m int ${GRPC_FAILURES} }`,
 ].map((value) => `  http-response set-var(txn.outcome) ${value}`);
 
 export function latencyLines({ service, split }: BackendSpec): string[] {
@@ -40,10 +40,14 @@ export function latencyLines({ service, split }: BackendSpec): string[] {
   const count = (version: string, details = ''): string =>
     `  http-response track-sc2 date(0,us),sub(txn.began),div(1000),map_ip(${LATENCY_MAP_FILE}),concat(:${service}:${version})${details} table ${LATENCY_TABLE} if { var(txn.began) -m found }`;
   if (split?.canary === undefined)
-    return [`${begin} if { be_sess_rate lt ${TIMED_PER_SECOND} } || { rand(${ONE_IN}) eq 0 }`, count('stable')];
+    return [
+      `${begin} if { be_sess_rate lt ${TIMED_PER_SECOND} } || { rand(${ONE_IN}) eq 0 }`,
+      count('stable'),
+    ];
   const details = ',concat(:,txn.outcome),concat(:,txn.group)';
   return [
     begin,
+    ...GRPC_STATUS_LINES,
     ...OUTCOME_LINES,
     // Only the first rule that matches counts.
     ...split.canary.instances.map(

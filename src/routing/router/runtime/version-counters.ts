@@ -21,24 +21,44 @@ export async function readVersionCounters(socket: RuntimeSocket): Promise<Versio
     'show stat -1 4 -1',
     LATENCY_COMMAND,
   ]);
-  const servers = table(statistics, ',', ['pxname', 'svname', 'stot', 'cli_abrt', 'dresp', ...ENDED_COLUMNS]).map((row) => {
+  const servers = table(statistics, ',', [
+    'pxname',
+    'svname',
+    'stot',
+    'cli_abrt',
+    'dresp',
+    ...ENDED_COLUMNS,
+  ]).map((row) => {
     const sum = (columns: readonly string[]): number => total(columns.map((name) => Number(row[name]) || 0));
     return [
       `${row['pxname']}:${row['svname']}`,
-      { requests: sum(['stot']), errors: sum(ERROR_COLUMNS), unanswered: sum(['stot']) - sum(ENDED_COLUMNS), abandoned: sum(['cli_abrt']) },
+      {
+        requests: sum(['stot']),
+        errors: sum(ERROR_COLUMNS),
+        unanswered: sum(['stot']) - sum(ENDED_COLUMNS),
+        abandoned: sum(['cli_abrt']),
+      },
     ] as const;
   });
   return {
     worker: `${infoField(info, 'node')} ${infoField(info, 'Pid')}`,
     servers: Object.fromEntries(servers),
     latency: latencyHistograms(entries),
-    outcomes: tally(entries, / key=\d+:(?<key>\S+):(?<at>\d+) .*\bconn_cnt=(?<count>\d+)/g, CLIENT_GROUPS + 1),
+    outcomes: tally(
+      entries,
+      / key=\d+:(?<key>\S+):(?<at>\d+) .*\bconn_cnt=(?<count>\d+)/g,
+      CLIENT_GROUPS + 1,
+    ),
   };
 }
 
 /** Returns the histograms by `SERVICE:VERSION`, from the reply to `LATENCY_COMMAND`. */
 export function latencyHistograms(reply: string): Record<string, number[]> {
-  return tally(reply, / key=(?<at>\d+):(?<key>[^\s:]+:[^\s:]+).*\bconn_cnt=(?<count>\d+)/g, LATENCY_BOUNDS.length);
+  return tally(
+    reply,
+    / key=(?<at>\d+):(?<key>[^\s:]+:[^\s:]+).*\bconn_cnt=(?<count>\d+)/g,
+    LATENCY_BOUNDS.length,
+  );
 }
 
 /** Adds up the counts of the table's entries, by key and index. */
