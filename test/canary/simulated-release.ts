@@ -8,7 +8,15 @@ import { compareVersions, SAMPLE_MS } from '../../src/scaling/canary/compare.ts'
 import { NO_TRAFFIC, withSample, type TrafficSample } from '../../src/scaling/canary/traffic.ts';
 import { afterVerdict, verdictOf } from '../../src/scaling/canary/verdict.ts';
 
-export type Outcome = 'served' | 'redirected' | 'rejected' | 'error' | 'hang' | 'abandoned' | 'slow';
+export type Outcome =
+  | 'served'
+  | 'redirected'
+  | 'rejected'
+  | 'error'
+  | 'hang'
+  | 'stall'
+  | 'abandoned'
+  | 'slow';
 
 export interface Scenario {
   readonly perSecond: number;
@@ -27,7 +35,7 @@ export interface Scenario {
 
 export interface Result {
   readonly canary: Canary;
-  /** In s: when it ended, and when the flaw first hit a request. */
+  /** In s: when it ended, and when the flaw first hit a request, or its last victim. */
   readonly endedAt: number;
   readonly flawAt: number;
   /** Whether comparing the totals with a plain threshold would have rolled it back. */
@@ -92,6 +100,7 @@ class Traffic {
         redirected: sometimes(0.1),
         abandoned: sometimes(0.02),
         hang: sometimes(0.001),
+        stall: sometimes(0.1),
         slow: sometimes(0.02),
       },
       warmUp: { length: 6 * random(), errors: sometimes(0.1) },
@@ -153,8 +162,7 @@ class Traffic {
 
   #flaw(second: number, share: number, isAnonymous: boolean): Outcome | undefined {
     const outcome = this.#scenario.flaw?.({ share, isAnonymous, chance: this.#random() });
-    if (outcome !== undefined)
-      [this.flawAt, this.#victims] = [Math.min(this.flawAt, second), this.#victims + 1];
+    if (outcome !== undefined && ++this.#victims === (this.#scenario.victims ?? 1)) this.flawAt = second;
     return outcome;
   }
 
@@ -164,7 +172,7 @@ class Traffic {
     const isCold = version === 'canary' && second < warmUp.length;
     let chance =
       this.#random() - (isDown ? failover.writes : 0) - (isCold ? warmUp.errors : 0) - (load > 1 ? 0.03 : 0);
-    for (const outcome of ['error', 'rejected', 'redirected', 'abandoned', 'hang', 'slow'] as const)
+    for (const outcome of ['error', 'rejected', 'redirected', 'abandoned', 'hang', 'stall', 'slow'] as const)
       if ((chance -= usual[outcome]) < 0) return outcome;
     return 'served';
   }
@@ -183,6 +191,7 @@ class Traffic {
     seen.requests += 1;
     seen.unanswered += 1;
     if (outcome === 'abandoned') seen.abandoned += 1;
+    if (outcome === 'stall') seen.open += 1;
     if (outcome === 'hang') return;
     const slowdown = load * (version === 'canary' && second < warmUp.length ? 5 : 1);
     const ms =

@@ -130,6 +130,7 @@ const NOTHING = {
   requests: 0,
   errors: 0,
   unanswered: 0,
+  open: 0,
   abandoned: 0,
   served: 0,
   redirected: 0,
@@ -156,13 +157,21 @@ test('responses are counted by their status, and so are requests that hang or ar
   const [hangs, stalls] = ['/hangs', '/stalls'].map((path) =>
     get({ host: HOST, port, path }).on('error', () => {}),
   );
-  await once(stalls!, 'response');
+  await once(stalls ?? assert.fail(), 'response');
   await eventually('both have arrived', async () => (await counted()).requests === 8);
-  console.log(await counted());
+  assert.deepEqual(await counted(), {
+    ...answered,
+    requests: 8,
+    unanswered: 1,
+    open: 2,
+    served: 3,
+    anonymous: 3,
+  });
   hangs?.destroy();
-  stalls?.destroy();
-  await new Promise((r) => setTimeout(r, 1000));
-  console.log(await counted());
+  stalls?.socket?.resetAndDestroy();
+  // Depending on its version, HAProxy goes on waiting for the instance.
+  const { open, abandoned } = await counted();
+  assert.ok(open + abandoned >= 2);
 });
 
 test("gRPC's status is counted, whether it comes as a header or as a trailer", async (t) => {
@@ -192,6 +201,7 @@ test("gRPC's status is counted, whether it comes as a header or as a trailer", a
   assert.deepEqual(await counted(), {
     ...NOTHING,
     requests: 13,
+    open: 1,
     errors: 4,
     rejected: 4,
     served: 5,

@@ -27,6 +27,7 @@ export function trafficBetween(
       requests: change('requests'),
       errors: Math.max(0, change('errors')),
       unanswered: change('unanswered'),
+      open: change('open'),
       abandoned: Math.max(0, change('abandoned')),
     };
   });
@@ -34,9 +35,10 @@ export function trafficBetween(
     growthOf(last?.[counters]?.[key] ?? [], now[counters]?.[key] ?? []);
   const outcome = (name: keyof typeof OUTCOMES): readonly number[] =>
     growth('outcomes', `${service}:${version}:${OUTCOMES[name]}`);
+  const upgraded = total(outcome('upgraded'));
   return combined([
     ...servers,
-    { ...NO_TRAFFIC, unanswered: -total(outcome('upgraded')), served: outcome('upgraded') },
+    { ...NO_TRAFFIC, unanswered: -upgraded, open: -upgraded, served: outcome('upgraded') },
     {
       ...NO_TRAFFIC,
       errors: total(outcome('grpcFailed')),

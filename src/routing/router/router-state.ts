@@ -61,6 +61,8 @@ export const versionCounters = z.object({
       /** The requests without a final status so far, which includes those that were upgraded. */
       unanswered: z.int().optional(),
       abandoned: z.int().optional(),
+      /** The requests whose response has not ended. */
+      open: z.int().optional(),
     }),
   ),
   /** Histograms by `SERVICE:stable` and `SERVICE:canary`. */

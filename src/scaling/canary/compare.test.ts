@@ -43,6 +43,7 @@ for (const [name, scenario] of Object.entries<Partial<Scenario>>({
   'fails its only three requests': { perSecond: 0.5, flaw: always('error'), victims: 3, hold: 600_000 },
   'answers nothing': { flaw: always('hang') },
   'leaves a third of its requests unanswered': { flaw: some(0.33, 'hang') },
+  'stalls after its headers': { flaw: always('stall') },
   'loses its clients before it responds': { flaw: always('abandoned') },
   'is slow': { flaw: always('slow') },
   'responds to browsers with 404': { anonymous: 0, flaw: always('rejected') },

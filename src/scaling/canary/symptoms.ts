@@ -63,9 +63,10 @@ function part({ bad, of }: Count): string {
 
 export function symptomsOf(totals: Totals): Symptom[] {
   const { old, canary } = totals;
-  const abandoned = ({ abandoned: bad, requests: of }: VersionTraffic): Count => ({
-    bad: Math.min(bad, of),
-    of,
+  // HAProxy does not notice that a client has left while it has nothing to send, so a response that never ends counts too.
+  const abandoned = (traffic: VersionTraffic): Count => ({
+    bad: Math.min(traffic.requests, traffic.abandoned + Math.max(0, traffic.open - traffic.unanswered)),
+    of: traffic.requests,
   });
   return [
     ...[FAILURES, ERRORS].map((counts): Symptom => ({
@@ -76,14 +77,14 @@ export function symptomsOf(totals: Totals): Symptom[] {
       describe: () => describeFailures(canary, old),
     })),
     slowness(totals),
-    // Closing a stream or cancelling a search is abandoning too, so only a large difference counts.
+    // An event stream or a cancelled search looks the same, so only a large difference counts.
     {
       canary: abandoned,
       old: abandoned,
       margin: { beside: 0.25, alone: 0.5 },
       isProof: true,
       describe: () =>
-        `clients abandoned ${part(abandoned(canary))} to the new version, and ${part(abandoned(old))} to the old one`,
+        `the new version left ${part(abandoned(canary))} unfinished or abandoned, and the old one ${part(abandoned(old))}`,
     },
     ...refusals('rejected', totals),
     ...refusals('redirected', totals),

@@ -14,6 +14,8 @@ export interface VersionTraffic {
   readonly errors: number;
   /** By how many the requests without a response have grown. It is negative when earlier ones are answered. */
   readonly unanswered: number;
+  /** The same for the requests whose response has not ended. */
+  readonly open: number;
   /** The requests whose client went away before the response had ended. */
   readonly abandoned: number;
   readonly latency: Histogram;
@@ -43,6 +45,7 @@ export const NO_TRAFFIC: VersionTraffic = {
   requests: 0,
   errors: 0,
   unanswered: 0,
+  open: 0,
   abandoned: 0,
   latency: [],
   served: [],
@@ -56,6 +59,7 @@ export function combined(parts: readonly VersionTraffic[]): VersionTraffic {
     sum.requests += part.requests;
     sum.errors += part.errors;
     sum.unanswered += part.unanswered;
+    sum.open += part.open;
     sum.abandoned += part.abandoned;
     addTo(sum.latency, part.latency);
     addTo(sum.served, part.served);
@@ -75,23 +79,26 @@ export function withSample(
   sample: TrafficSample,
 ): readonly TrafficSample[] {
   const isEmpty = [sample.stable, sample.canary].every(
-    ({ requests, errors, unanswered, abandoned }) => requests + errors + abandoned === 0 && unanswered === 0,
+    ({ requests, errors, unanswered, open, abandoned }) =>
+      requests + errors + abandoned === 0 && unanswered === 0 && open === 0,
   );
   return isEmpty && sample.isOutage !== true ? samples : [...samples, sample].slice(-MOST_SAMPLES);
 }
 
 /**
- * Leaves as `unanswered` only the requests that hang. The routers just count how many are without a response, so these are
+ * Leaves as `unanswered` and `open` only the requests that hang. The routers just count how many there are, so these are
  * the ones below which that number has never fallen again.
  */
 export function withHangs(samples: readonly TrafficSample[], now: number): TrafficSample[] {
   const settle = (version: 'stable' | 'canary'): VersionTraffic[] => {
-    let answeredLater = 0;
+    const endedLater = { unanswered: 0, open: 0 };
     const newestFirst = samples.toReversed().map(({ at, [version]: traffic }) => {
-      const left = traffic.unanswered - answeredLater;
-      answeredLater = Math.max(0, -left);
-      const unanswered = now - at < HANG_MS ? 0 : Math.max(0, left);
-      return unanswered === traffic.unanswered ? traffic : { ...traffic, unanswered };
+      const hanging = (kind: keyof typeof endedLater): number => {
+        const left = traffic[kind] - endedLater[kind];
+        endedLater[kind] = Math.max(0, -left);
+        return now - at < HANG_MS ? 0 : Math.max(0, left);
+      };
+      return { ...traffic, unanswered: hanging('unanswered'), open: hanging('open') };
     });
     return newestFirst.toReversed();
   };

@@ -5,8 +5,9 @@
 export const GRPC_SCRIPT_FILE = 'grpc-status.lua';
 export const GRPC_SCRIPT_LINE = `  lua-load ${GRPC_SCRIPT_FILE}`;
 
-/** The longest that the headers wait for a message, and that the first message waits for the trailers, in ms. */
-const WAIT_MS = { message: 500, trailers: 5 } as const;
+/** The longest that the headers wait for a message. That then waits one more interval for the trailers. */
+const WAIT_MS = 500;
+const POLL_MS = 2;
 
 /** These set `txn.grpc`. */
 export const GRPC_STATUS_LINES = [
@@ -14,16 +15,14 @@ export const GRPC_STATUS_LINES = [
   '  http-response lua.grpc-status if { res.hdr(content-type) -m beg application/grpc } !{ var(txn.grpc) -m found }',
 ];
 
-/** HAProxy calls an action that yields again whenever data arrives. */
 export const GRPC_SCRIPT = `core.register_action("grpc-status", { "http-res" }, function(txn)
-  local f, time = txn.f, core.now()
+  local f = txn.f
   if f.internal_htx_blk_hdrname == nil then return end
-  local now = time.sec * 1000 + time.usec // 1000
-  local ends = math.min(txn:get_priv() or now + ${WAIT_MS.message}, now + (f:res_body_len() > 0 and ${WAIT_MS.trailers} or ${WAIT_MS.message}))
-  if f:internal_htx_has_eom() ~= 1 and now < ends then
-    txn:set_priv(ends)
-    act.wake_time(ends - now)
-    return act.YIELD
+  for _ = 1, ${WAIT_MS / POLL_MS} do
+    if f:internal_htx_has_eom() == 1 then break end
+    local has_message = f:res_body_len() > 0
+    core.msleep(${POLL_MS})
+    if has_message then break end
   end
   for block = 0, f:internal_htx_nbblks() - 1 do
     if f:internal_htx_blk_hdrname(tostring(block)) == "grpc-status" then

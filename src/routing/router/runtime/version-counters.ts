@@ -25,6 +25,7 @@ export async function readVersionCounters(socket: RuntimeSocket): Promise<Versio
     'pxname',
     'svname',
     'stot',
+    'scur',
     'cli_abrt',
     'dresp',
     ...ENDED_COLUMNS,
@@ -37,6 +38,7 @@ export async function readVersionCounters(socket: RuntimeSocket): Promise<Versio
         errors: sum(ERROR_COLUMNS),
         unanswered: sum(['stot']) - sum(ENDED_COLUMNS),
         abandoned: sum(['cli_abrt']),
+        open: sum(['scur']),
       },
     ] as const;
   });
