@@ -127,6 +127,11 @@ export async function goodRelease(site: Site): Promise<void> {
   await exits(0, site.run('rollout', 'promote'));
   await released;
   await exits(0, site.release(change));
+  const verdicts = (await site.status())?.services[0]?.verdicts ?? [];
+  assert.deepEqual(
+    verdicts.map(({ share }) => share),
+    [0, 50, 100],
+  );
   for (const visitors of [front, notes]) {
     await visitors.untilAllHave('2');
     assert.deepEqual([visitors.paths(), visitors.problems], [['1 2'], []]);

@@ -93,8 +93,9 @@ export class Progress {
     for (const { name, rollout } of services) {
       if (rollout?.state !== 'serving' && rollout?.state !== 'paused') continue;
       const step = `${rollout.state} ${rollout.share}`;
-      if (this.#canarySteps.get(name) !== step)
-        this.note(`${name}: ${withTargetFlags(rollout.message, this.#flags)}`);
+      // What a step waits for in its first moment says nothing about it.
+      const text = rollout.state === 'paused' ? rollout.message : rollout.message.replace(/: .*/s, '');
+      if (this.#canarySteps.get(name) !== step) this.note(`${name}: ${withTargetFlags(text, this.#flags)}`);
       this.#canarySteps.set(name, step);
     }
   }

@@ -5,9 +5,11 @@
 export const GRPC_SCRIPT_FILE = 'grpc-status.lua';
 export const GRPC_SCRIPT_LINE = `  lua-load ${GRPC_SCRIPT_FILE}`;
 
-/** The longest that the headers wait for a message. That then waits one more interval for the trailers. */
-const WAIT_MS = 500;
+/** The longest that the headers wait for a message, and that the first message waits for the trailers. */
+const WAIT_MS = { message: 500, trailers: 50 } as const;
 const POLL_MS = 2;
+/** The trailers of a longer response may not fit into the buffer. */
+const MOST_BYTES = 8_192;
 
 /** These set `txn.grpc`. */
 export const GRPC_STATUS_LINES = [
@@ -18,11 +20,11 @@ export const GRPC_STATUS_LINES = [
 export const GRPC_SCRIPT = `core.register_action("grpc-status", { "http-res" }, function(txn)
   local f = txn.f
   if f.internal_htx_blk_hdrname == nil then return end
-  for _ = 1, ${WAIT_MS / POLL_MS} do
-    if f:internal_htx_has_eom() == 1 then break end
-    local has_message = f:res_body_len() > 0
+  local left = ${WAIT_MS.message}
+  while left > 0 and f:internal_htx_has_eom() ~= 1 and f:res_body_len() < ${MOST_BYTES} do
+    if f:res_body_len() > 0 then left = math.min(left, ${WAIT_MS.trailers}) end
     core.msleep(${POLL_MS})
-    if has_message then break end
+    left = left - ${POLL_MS}
   end
   for block = 0, f:internal_htx_nbblks() - 1 do
     if f:internal_htx_blk_hdrname(tostring(block)) == "grpc-status" then
