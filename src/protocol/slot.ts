@@ -12,3 +12,6 @@ export function slotOf(key: string | Uint8Array): number {
 export function slotsOfShare(percent: number): number {
   return Math.floor((SLOTS * percent) / 100);
 }
+
+/** For a canary, identified clients are hashed into this many groups. One more follows, for the requests that are divided at random. */
+export const CLIENT_GROUPS = 16;

@@ -97,6 +97,10 @@ export async function badRelease(
   return (ended - began) / 1_000;
 }
 
+async function endedSteps(site: Site): Promise<number[] | undefined> {
+  return (await site.status())?.services[0]?.verdicts?.map(({ share }) => share);
+}
+
 export async function goodRelease(site: Site): Promise<void> {
   await using front = new Visitors(`${site.url}visit`, 40);
   await using notes = new Visitors(`${site.url}notes/visit`, 20);
@@ -127,11 +131,7 @@ export async function goodRelease(site: Site): Promise<void> {
   await exits(0, site.run('rollout', 'promote'));
   await released;
   await exits(0, site.release(change));
-  const verdicts = (await site.status())?.services[0]?.verdicts ?? [];
-  assert.deepEqual(
-    verdicts.map(({ share }) => share),
-    [0, 50, 100],
-  );
+  assert.deepEqual(await endedSteps(site), [0, 50, 100]);
   for (const visitors of [front, notes]) {
     await visitors.untilAllHave('2');
     assert.deepEqual([visitors.paths(), visitors.problems], [['1 2'], []]);

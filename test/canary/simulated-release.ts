@@ -1,8 +1,8 @@
 /** One release with seeded traffic, which is sampled and judged every 2 s as the controller does. */
 import type { RolloutSteps } from '../../src/app/model.ts';
-import { LATENCY_BOUNDS } from '../../src/base/latency-buckets.ts';
+import { LATENCY_BOUNDS, total } from '../../src/base/latency-buckets.ts';
 import { seededRandom } from '../../src/base/seeded-random.ts';
-import { CLIENT_GROUPS } from '../../src/routing/router/router-state.ts';
+import { CLIENT_GROUPS } from '../../src/protocol/slot.ts';
 import { isUnderWay, type Canary } from '../../src/scaling/canary/canary.ts';
 import { compareVersions, SAMPLE_MS } from '../../src/scaling/canary/compare.ts';
 import { NO_TRAFFIC, withSample, type TrafficSample } from '../../src/scaling/canary/traffic.ts';
@@ -45,9 +45,8 @@ export interface Result {
 const TICK = SAMPLE_MS / 1_000;
 const LONGEST = 6 * 3_600;
 const NONE = { stable: 0, canary: 0 };
-const VERSIONS = ['stable', 'canary'] as const;
 
-export const FIRST_STEP: Canary = {
+const FIRST_STEP: Canary = {
   phase: 'serving',
   share: 10,
   since: 0,
@@ -151,9 +150,13 @@ class Traffic {
     for (const crawler of crawlers.filter(during))
       for (let left = this.#arrivals(crawler.perSecond); left > 0; left -= 1)
         send(crawler.isAnonymous ? undefined : crawler, 'rejected');
+    this.#countLate(second, seen);
+    return { ...seen, isOutage: during(failover) && second >= failover.from + failover.noticed };
+  }
+
+  #countLate(second: number, seen: Record<'stable' | 'canary', ReturnType<typeof counters>>): void {
     for (const { at, version, count } of this.#late) if (at <= second) count(seen[version]);
     this.#late = this.#late.filter(({ at }) => at > second);
-    return { ...seen, isOutage: during(failover) && second >= failover.from + failover.noticed };
   }
 
   #arrivals(perSecond: number): number {
@@ -213,6 +216,13 @@ class Traffic {
   }
 }
 
+function exceedsThreshold(samples: readonly TrafficSample[]): boolean {
+  const sum = (version: 'stable' | 'canary', figure: 'requests' | 'errors'): number =>
+    total(samples.map((one) => one[version][figure]));
+  const rate = (version: 'stable' | 'canary'): number => sum(version, 'errors') / sum(version, 'requests');
+  return sum('canary', 'requests') >= 100 && rate('canary') > rate('stable') + 0.01;
+}
+
 export function simulateRelease(seed: number, scenario: Scenario): Result {
   const traffic = new Traffic(seed, scenario);
   const steps: RolloutSteps = { steps: [10, 50], hold: scenario.hold, pauseAt: [], lowTraffic: 'continue' };
@@ -220,17 +230,11 @@ export function simulateRelease(seed: number, scenario: Scenario): Result {
   while (isUnderWay(canary) && second < LONGEST) {
     const step = canary;
     let samples: readonly TrafficSample[] = [];
-    const sums = { stable: { requests: 0, errors: 0 }, canary: { requests: 0, errors: 0 } };
     traffic.reload();
     for (let [at, watchedFor] = [SAMPLE_MS, 0]; canary === step && second < LONGEST; at += SAMPLE_MS) {
       const sample = traffic.sample((second += TICK), step.share);
       samples = withSample(samples, { ...sample, at });
-      for (const version of VERSIONS) {
-        sums[version].requests += sample[version].requests;
-        sums[version].errors += sample[version].errors;
-      }
-      const [old = 0, fresh = 0] = VERSIONS.map((version) => sums[version].errors / sums[version].requests);
-      failsThreshold ||= sums.canary.requests >= 100 && fresh > old + 0.01;
+      failsThreshold ||= exceedsThreshold(samples);
       if (sample.isOutage === true) continue;
       const comparison = compareVersions(samples, at, step);
       const evidence = {

@@ -207,6 +207,7 @@ const STATUS: Complete<Status> = {
       wanted: 2,
       ready: 1,
       epoch: 3,
+      verdicts: [{ share: 10, since: 1, outcome: 'passed', reason: 'none' }],
       rollout: {
         state: 'serving',
         share: 10,

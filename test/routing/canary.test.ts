@@ -7,9 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { total } from '../../src/base/latency-buckets.ts';
 import { trafficBetween } from '../../src/controller/canary/counted-traffic.ts';
-import { slotOf, slotsOfShare } from '../../src/protocol/slot.ts';
+import { CLIENT_GROUPS, slotOf, slotsOfShare } from '../../src/protocol/slot.ts';
 import type { BackendSpec, CanarySpec } from '../../src/routing/router/config/router-spec.ts';
-import { CLIENT_GROUPS } from '../../src/routing/router/router-state.ts';
 import { eventually, HOST, TestRouter } from '../support/haproxy.ts';
 import { ask } from './load.ts';
 
@@ -56,7 +55,7 @@ async function routerWith(
     version: async (headers: Record<string, string>, path = '/') =>
       (await ask(router.port, { headers, path })).body,
     /** Returns the new version's traffic, as the controller counts it. */
-    async counted() {
+    counted: async () => {
       const counters = await router.router.versionCounters();
       const traffic = trafficBetween(undefined, counters, {
         service: 'web',

@@ -218,7 +218,13 @@ function nextState(
   };
   if (verdict !== undefined) return afterVerdict(next, verdict, now);
   if (!isOver(next, revision, input) || isAwaited(next, requestFor(name, input), now)) return next;
-  return next.phase === 'promoted' && next.revision === revision ? { ...next, hasEnded: true } : undefined;
+  return ended(next, revision);
+}
+
+function ended(canary: Canary, active: string): Canary | undefined {
+  return canary.phase === 'promoted' && canary.revision === active
+    ? { ...canary, hasEnded: true }
+    : undefined;
 }
 
 /** These include the draining instances, whose users would otherwise stay. */

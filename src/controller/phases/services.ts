@@ -107,7 +107,9 @@ function planRevision(
   const steps = due.filter(
     (step) => step.kind !== 'start-instance' || !(hold || startsLostCode(step, input)),
   );
-  const isHeld = steps.length < due.length || own.some((one) => one.template !== template);
+  // After a rollback the other version's instances only leave, and nothing has to start for them.
+  const current = own.filter((one) => one.template === template).length;
+  const isHeld = steps.length < due.length || current < Math.min(own.length, rollout.count);
   return {
     steps,
     waiting: [

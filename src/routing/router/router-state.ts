@@ -45,9 +45,6 @@ export const instanceState = z.object({
 
 export const pinState = z.object({ instance: z.string().nullable() });
 
-/** Identified clients are hashed into this many groups. One more follows, for the requests that are divided at random. */
-export const CLIENT_GROUPS = 16;
-
 /** A router of 0.4.0 omits the optional fields. */
 export const versionCounters = z.object({
   /** Identifies the worker process. Each one counts from zero. */

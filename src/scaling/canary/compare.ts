@@ -182,11 +182,14 @@ function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Findin
     : 0;
   if (lasting > EVIDENCE.proof) return 'proof';
   const recent = latest(LATEST_MS.doubt);
-  const seen = sumOf(recent);
-  const looksWorse =
-    seen.bad >= LEAST_BAD &&
-    (evidenceIn(recent, false) > EVIDENCE.suspicion || (usual.of > 0 && rateOf(seen) > rateOf(usual) + 0.5));
-  return looksWorse || lasting > EVIDENCE.suspicion ? 'suspicion' : undefined;
+  const isSuspect =
+    lasting > EVIDENCE.suspicion || looksWorse(sumOf(recent), evidenceIn(recent, false), usual);
+  return isSuspect ? 'suspicion' : undefined;
+}
+
+function looksWorse(seen: Count, strength: number, usual: Count): boolean {
+  const isFarAbove = usual.of > 0 && rateOf(seen) > rateOf(usual) + 0.5;
+  return seen.bad >= LEAST_BAD && (strength > EVIDENCE.suspicion || isFarAbove);
 }
 
 function sumOf(counts: readonly Count[]): Count {

@@ -128,8 +128,8 @@ function afterHold(facts: CanaryFacts, comparison: Comparison): Verdict {
     ? comparison.figures
     : `too little traffic (fewer than ${LEAST_REQUESTS} requests); ${comparison.figures}`;
   if (pauseAt.includes(share)) return { kind: 'pause', reason };
-  if (isJudged || share === 0 || share === ALL_USERS)
-    return endStep(facts, comparison, isJudged ? 'passed' : 'unjudged', reason);
+  if (isJudged) return endStep(facts, comparison, 'passed', reason);
+  if ([0, ALL_USERS].includes(share)) return endStep(facts, comparison, 'unjudged', reason);
   if (lowTraffic !== 'continue') return { kind: lowTraffic === 'wait' ? 'pause' : 'abort', reason };
   // A larger share may reach some of the users, so only the step to all of them has to wait.
   return isStarved(share, comparison) && nextStep(facts).share === ALL_USERS

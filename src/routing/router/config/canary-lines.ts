@@ -7,9 +7,8 @@
  * A client that keeps no cookies is a new user with each request.
  */
 import { token } from '../../../base/haproxy/syntax.ts';
-import { SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
+import { CLIENT_GROUPS, SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
 import { keyLines } from '../../../protocol/user-key.ts';
-import { CLIENT_GROUPS } from '../router-state.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
 import { PREVIEW_MARK } from '../../../protocol/preview.ts';
