@@ -42,6 +42,8 @@ export interface InstanceObservation {
   readonly pid?: number;
   /** The drain deadline. A draining instance is stopped at this time even if it still has users. */
   readonly leaveBy?: number;
+  /** Machine only: the `stop` time of its service when it started, in ms. */
+  readonly stopWithin?: number;
   /** The number of consecutive crashes without a stable run in between. */
   readonly failures: number;
   /** Whether it has failed too many liveness probes in a row, or is unusable for another reason. */
@@ -250,6 +252,8 @@ export interface RouterObservation {
   /** The hash of the structure (services, routes, listener) that the running router was configured with. */
   readonly structure?: string;
   readonly backends: Readonly<Record<string, BackendObservation>>;
+  /** Machine only: the running requests from before a reload, for each instance that drains or has lost its backend. */
+  readonly earlierRequests?: Readonly<Record<string, number>>;
   readonly url?: string;
   readonly problem?: string;
   /** Whether the secret holds a different certificate from the one that the router serves. */

@@ -4,6 +4,7 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readRecords, ROUTER } from '../../src/platform/machine/processes/process-record.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
 import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -126,6 +127,33 @@ services: { web: { run: ${JSON.stringify(services.patient)}, instances: { min: 1
   assert.deepEqual([status, JSON.parse(body)], [200, { pid: before }]);
   assert.equal((await restarting.result).code, 0);
 });
+
+for (const [what, next] of [
+  ['changes a route', 'web'],
+  ['replaces the service with another', 'shop'],
+])
+  test(`a release that also ${what} lets a running request finish`, async () => {
+    const file = (name = 'web', route = 'a'): string => `name: app
+services: { ${name}: { run: ${JSON.stringify(services.patient)}, instances: { min: 1 }, stop: 1m, env: { R: { value: ${route} } } } }
+routes: { /: ${name}, /${route}: ${name} }
+`;
+    await using app = await AppFolder.create(file());
+    await app.must('up', '--detach');
+    const before = app.pids()['web-1'];
+    const answer = ask(await app.routerPort(), {});
+    await requestUnderWay(app);
+    await app.write('holdfast.yaml', file(next, 'b'));
+    const releasing = app.start(['up', '--detach']);
+    const isDraining = ({ waiting }: Status): boolean =>
+      waiting.some(({ part }) => part === 'web-1') && waiting.length === 1;
+    await statusWhen(app, 'only the old instance is left to stop', isDraining);
+    // Each status takes several reconciliations, any of which could stop the instance.
+    for (let look = 0; look < 3; look += 1) await app.run(['status']);
+    await app.write('go', '');
+    const { status, body } = await answer;
+    assert.deepEqual([status, body], [200, JSON.stringify({ pid: before })]);
+    assert.equal((await releasing.result).code, 0);
+  });
 
 /** Resolves when the router has forwarded a request. */
 async function requestUnderWay(app: AppFolder): Promise<void> {

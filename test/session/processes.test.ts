@@ -187,6 +187,19 @@ test('a handoff closes a WebSocket with 1012, and ends an event stream', async (
   assert.equal(await ended, 'data: hello\n\n');
 });
 
+test('an instance without slots ends the WebSockets and event streams that it forwards', async () => {
+  await using cluster = await TestCluster.start(IDS.slice(0, 2));
+  const owner = all(cluster.ownerOf('bob'));
+  const other = all(cluster.processes.find((process) => process !== owner));
+  const closed = closeCode(other, 'bob');
+  const events = await fetch(`${other.member.http}/events`, { headers: { 'x-user': 'bob' } });
+  while (!closed.isOpen()) await new Promise((resolve) => setTimeout(resolve, 5));
+  await cluster.handOver(other, owner, { slots: cluster.slotsOf(other), as: 'owner' });
+  await cluster.publish(() => ({ owner: owner.member.incarnation, second: undefined }));
+  assert.equal(await closed.code, 1012);
+  assert.equal(await events.text(), 'data: hello\n\n');
+});
+
 /** Opens a WebSocket by hand, because the user key is a header, and returns the code of the first close frame. */
 function closeCode(
   { member }: ServiceProcess,

@@ -17,7 +17,7 @@ import { recreateHint } from './recreate-hint.ts';
 import { awaitsVerdict, servingOf, sideBySide } from '../../release/serving.ts';
 import { fromLastGood, planSideBySide } from '../../release/side-by-side.ts';
 import { countOf } from '../progress.ts';
-import { traffic } from './traffic.ts';
+import { runningRequests, traffic } from './traffic.ts';
 
 /**
  * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
@@ -248,26 +248,17 @@ function describeInstance(instance: InstanceObservation): string {
   return instance.state === 'ready' ? 'outdated, waits to be replaced' : `${instance.state}${problem}`;
 }
 
-function endOrphan(instance: InstanceObservation, reason: string, { observed }: PhaseInput): InstanceStep[] {
-  switch (instance.state) {
-    case 'dead':
-      return [{ kind: 'forget-instance', id: instance.id }];
-    case 'stopping':
-      return finishStopping(instance, ORPHAN_STOP_WITHIN, observed.now);
-    case 'starting':
-    case 'ready':
-    case 'unready':
-    case 'leaving':
-      return [
-        {
-          kind: 'stop-instance',
-          id: instance.id,
-          reason,
-          failure: false,
-        },
-      ];
-  }
+/** A removed service has its `stop` time to finish its requests. */
+function endOrphan(instance: InstanceObservation, reason: string, input: PhaseInput): InstanceStep[] {
+  const { id, state, stopWithin: within = ORPHAN_STOP_WITHIN } = instance;
+  const { now } = input.observed;
+  if (state === 'dead') return [{ kind: 'forget-instance', id }];
+  if (state === 'stopping') return finishStopping(instance, within, now);
+  const { leaveBy = now + within } = instance;
+  const isBusy = servingOf(input.desired).idle === undefined && runningRequests(instance, input.observed) > 0;
+  if (!isBusy || now >= leaveBy) return [{ kind: 'stop-instance', id, reason, failure: false }];
+  return state === 'leaving' ? [] : [{ kind: 'retire-instance', id, leaveBy, reason }];
 }
 
-/** The grace period of a service that the file no longer has, and whose `stop` is therefore unknown, in ms. */
+/** The grace period of an instance whose record has no `stop` time, in ms. */
 const ORPHAN_STOP_WITHIN = 10_000;

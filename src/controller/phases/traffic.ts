@@ -22,11 +22,19 @@ function routedTraffic(id: string, service: Service, input: PhaseInput): Traffic
   const server = backend?.servers.find((s) => s.name === id);
   // A router that is running but not responding may still send users there.
   if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
-  if (service.stateful === undefined)
-    return { drained: server.draining && server.requests === 0, users: server.requests };
-  const users = Math.max(server.pins ?? 0, server.requests);
+  const requests = runningRequests({ id, service: service.name }, observed);
+  if (service.stateful === undefined) return { drained: server.draining && requests === 0, users: requests };
+  const users = Math.max(server.pins ?? 0, requests);
   const isEmpty = (server.pins !== undefined && users === 0) || isRejected(id, service, input);
   return { drained: isEmpty && isClosed(id, backend?.epoch, tables[service.name]), users };
+}
+
+export function runningRequests(
+  { id, service }: { readonly id: string; readonly service: string },
+  { router }: PhaseInput['observed'],
+): number {
+  const server = router.backends[service]?.servers.find(({ name }) => name === id);
+  return (server?.requests ?? 0) + (router.earlierRequests?.[id] ?? 0);
 }
 
 /** For the users of a version that fails, a new session is better than errors until the old one ends. */

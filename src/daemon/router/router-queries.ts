@@ -102,6 +102,6 @@ async function instanceState(
   const closed = isActive && table?.owners.includes(name) !== true;
   const server = backend.servers.find((candidate) => candidate.name === name);
   if (server === undefined) return { closed, users: 0 };
-  const pins = await haproxy.pinCount(service, server.id);
-  return { closed, users: Math.max(server.currentSessions, pins) };
+  const requests = server.currentSessions + (await haproxy.earlierRequests())(server.address, server.port);
+  return { closed, users: Math.max(requests, await haproxy.pinCount(service, server.id)) };
 }

@@ -1,6 +1,7 @@
 /** Streams a request to the slot's owner. An instance that forwards a request has not run it. */
 import { request as send, type Agent, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { Duplex } from 'node:stream';
+import type { Socket } from 'node:net';
+import type { Duplex, Writable } from 'node:stream';
 import { socketHost } from '../../base/host-and-port.ts';
 import type { DeadPeerDetector } from './dead-peers.ts';
 import { respondWithText, refuseUpgrade } from '../unavailable.ts';
@@ -16,6 +17,43 @@ const CONNECT_MS = 1000;
 /** The errors after which nothing has reached the owner, so that a retry is safe. */
 const UNSENT = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND']);
 
+/** An unmasked WebSocket close frame (RFC 6455) with status 1012, "Service Restart". */
+export const CLOSE_1012 = Buffer.from([0x88, 0x02, 0x03, 0xf4]);
+/** The interval at which a draining instance ends the streams that it relays. A router has the new table by then. */
+const RELAY_MS = 1_000;
+
+/**
+ * The WebSockets and event streams that pass through this instance. A client that reconnects during a handoff reaches the old
+ * owner, and would keep it from draining for as long as it stays connected.
+ */
+export class RelayedStreams {
+  readonly #isDraining: () => boolean;
+  readonly #open = new Map<Socket, { end: (isQuiet: boolean) => void; bytesRead: number }>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(isDraining: () => boolean) {
+    this.#isDraining = isDraining;
+  }
+
+  /** @param end is told whether the owner has sent nothing for a whole interval */
+  add(owner: Socket, client: Writable, end: (isQuiet: boolean) => void): void {
+    const stream = { end, bytesRead: -1 };
+    this.#open.set(owner, stream);
+    client.once('close', () => this.#open.get(owner) === stream && this.#open.delete(owner));
+    this.#timer ??= setTimeout(() => this.#check(), RELAY_MS).unref();
+  }
+
+  #check(): void {
+    const isDraining = this.#isDraining();
+    for (const [owner, stream] of this.#open) {
+      if (isDraining && stream.bytesRead >= 0 && this.#open.delete(owner))
+        stream.end(owner.bytesRead === stream.bytesRead);
+      stream.bytesRead = owner.bytesRead;
+    }
+    this.#timer = this.#open.size === 0 ? undefined : this.#timer?.refresh();
+  }
+}
+
 export interface Forwarding {
   /** The URL at which the owner serves users. */
   readonly http: string;
@@ -23,6 +61,7 @@ export interface Forwarding {
   readonly token: string;
   readonly agent: Agent;
   readonly peers: DeadPeerDetector;
+  readonly relayed?: RelayedStreams;
 }
 
 /**
@@ -60,6 +99,11 @@ export function forward(
     response.writeHead(answer.statusCode ?? 502, answer.statusMessage, endToEnd(answer.rawHeaders));
     answer.pipe(response);
     answer.once('error', () => response.destroy());
+    if (answer.headers['content-type']?.startsWith('text/event-stream') !== true) return;
+    to.relayed?.add(answer.socket, response, () => {
+      answer.unpipe(response);
+      response.end();
+    });
   });
   sent.once('error', () => {
     if (isReached) respondWithText(response, 502, 'The owner of the session cannot be reached.');
@@ -78,6 +122,11 @@ export function forwardUpgrade(request: IncomingMessage, { socket, head }: Upgra
     if (head.length > 0) other.write(head);
     to.peers.watchUpgraded(to.http, other);
     join(socket, other);
+    to.relayed?.add(other, socket, (isQuiet) => {
+      other.unpipe(socket);
+      // A busy stream may be in the middle of a frame, where the close frame would become part of a message.
+      socket.end(isQuiet ? CLOSE_1012 : undefined, () => socket.destroy());
+    });
   });
   sent.once('response', () => {
     refuseUpgrade(socket, 502);

@@ -16,7 +16,15 @@ import {
 } from '../unavailable.ts';
 import type { WaitFailure } from '../waiting-room.ts';
 import { DeadPeerDetector } from './dead-peers.ts';
-import { AUTHORIZATION, forward, FORWARDED, forwardUpgrade, type Forwarding } from './forward.ts';
+import {
+  AUTHORIZATION,
+  CLOSE_1012,
+  forward,
+  FORWARDED,
+  forwardUpgrade,
+  RelayedStreams,
+  type Forwarding,
+} from './forward.ts';
 import { holdResponse } from './held-response.ts';
 
 const BODY = 'The instance exited while it ran this request.\n';
@@ -29,9 +37,6 @@ process.on('exit', () => {
   for (const { headersSent, socket } of running)
     if (!headersSent && socket?.writable === true) socket.write(RESPONSE);
 });
-
-/** An unmasked WebSocket close frame (RFC 6455) with status 1012, "Service Restart". */
-const CLOSE_1012 = Buffer.from([0x88, 0x02, 0x03, 0xf4]);
 
 export interface GuardOptions {
   readonly instance: SessionInstance;
@@ -47,6 +52,7 @@ export class RequestGuard {
   readonly #options: GuardOptions;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 64 });
   readonly #peers = new DeadPeerDetector();
+  readonly #relayed = new RelayedStreams(() => !this.#options.instance.isNamed());
   #running = 0;
   #lastAt = -Infinity;
 
@@ -217,6 +223,7 @@ export class RequestGuard {
       token: this.#options.token,
       agent: this.#agent,
       peers: this.#peers,
+      relayed: this.#relayed,
     };
   }
 }

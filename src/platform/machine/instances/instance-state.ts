@@ -25,7 +25,11 @@ export function observeInstance(
     hung: health?.hung === true && record.readyAt !== undefined,
     signalled: record.signalledAt !== undefined,
     failed: record.failed === true || record.failures >= FAILED_AFTER,
-    ...defined({ leaveBy: record.leaveBy, problem: problemOf(state, record, health) }),
+    ...defined({
+      leaveBy: record.leaveBy,
+      stopWithin: record.stopWithin,
+      problem: problemOf(state, record, health),
+    }),
     ...(state === 'dead' ? {} : defined({ pid: record.identity?.pid })),
   };
 }

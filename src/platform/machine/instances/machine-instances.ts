@@ -8,7 +8,7 @@ import type { InstanceObservation } from '../../observation.ts';
 import { HealthWatch, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
 import { findMarked } from '../../../base/process-identity.ts';
-import { listenedOn } from '../ports/port-holder.ts';
+import { listenedOn } from '../../../base/process-sockets.ts';
 import { choosePort } from '../ports/ports.ts';
 import { releasePorts, reservePort } from '../ports/reservations.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
@@ -89,6 +89,7 @@ export class MachineInstances {
       service: name,
       ordinal,
       template,
+      stopWithin: service.stop,
       ...defined({ isTcp, stopSignal }),
     };
     const setting = instanceSetting(active, record, this.#place);

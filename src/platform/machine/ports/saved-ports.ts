@@ -1,7 +1,7 @@
 /** Remembers an application's ports across restarts, so that addresses that were written down stay valid. */
 import * as z from 'zod';
 import { choosePort, takePort, type TakePort } from './ports.ts';
-import { portHolder } from './port-holder.ts';
+import { portHolder } from '../../../base/process-sockets.ts';
 import { releasePort, reservePort } from './reservations.ts';
 import { takenPort } from './taken-port.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';

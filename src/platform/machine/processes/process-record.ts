@@ -51,6 +51,8 @@ const recordSchema = z.object({
   isTcp: z.boolean().optional(),
   /** The signal that asks an instance to exit, if it is not SIGTERM. */
   stopSignal: z.custom<NodeJS.Signals>().optional(),
+  /** The `stop` time of an instance's service, in ms, which is needed after the file has lost that service. */
+  stopWithin: z.number().optional(),
   /** A Galera server's ports for group communication and for incremental state transfer (IST). */
   groupPorts: z.array(z.number()).optional(),
   startedAt: z.number(),

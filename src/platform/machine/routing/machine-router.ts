@@ -272,13 +272,33 @@ export class MachineRouter {
         this.#releaseFixedPorts();
       }
       const backends = await this.#backends(found, instances);
+      const earlierRequests = await this.#earlierRequests(found, instances);
       const problem = await this.#haproxy.fullPins();
-      return { state: 'ready', backends, ...defined({ structure: found.generation, problem }) };
+      return {
+        state: 'ready',
+        backends,
+        ...defined({ structure: found.generation, problem, earlierRequests }),
+      };
     } catch (error) {
       if (!(error instanceof RouterUnreachable)) throw error;
       const late = now - (this.#deps.table.get(ROUTER)?.startedAt ?? now) > LISTENS_WITHIN;
       return { state: 'starting', ...(late ? { problem: error.message } : {}) };
     }
+  }
+
+  async #earlierRequests(
+    { backends }: ObservedRouter,
+    instances: readonly InstanceObservation[],
+  ): Promise<RouterObservation['earlierRequests']> {
+    const leaving = instances.filter(
+      ({ id, state, service, port }) =>
+        port !== 0 &&
+        this.#deps.table.get(id)?.isTcp !== true &&
+        (state === 'leaving' || !(service in backends)),
+    );
+    if (leaving.length === 0) return undefined;
+    const count = await this.#haproxy.earlierRequests();
+    return Object.fromEntries(leaving.map(({ id, host, port }) => [id, count(host, port)]));
   }
 
   async #backends(

@@ -3,6 +3,9 @@
  * disappear at a reload unless the configuration file has them too, so write the file first.
  */
 import { OperationError } from '../../../base/errors.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import { connectedTo } from '../../../base/process-sockets.ts';
+import { readProcFile } from '../../../base/process-usage.ts';
 import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
 import { isRouteMapFile, NO_ROUTE_BACKEND, REDIRECT_BACKEND } from '../config/route-map.ts';
 import { stickTableWarning } from './stick-table-warning.ts';
@@ -86,6 +89,19 @@ export class HaproxyRouter {
       backends[service] = epoch === undefined ? { servers } : { epoch, servers };
     }
     return { generation: infoField(info, 'description'), backends };
+  }
+
+  /**
+   * Counts the requests that began before a reload, for each address. They stay with a former worker, which no longer has the
+   * runtime socket, so its connections are counted. Call it after `observe`, so that a reload in between hides none.
+   * @throws RouterUnreachable
+   */
+  async earlierRequests(): Promise<(host: string, port: number) => number> {
+    const worker = infoField(await this.#socket.ask('show info'), 'Pid');
+    const master = /^PPid:\s*(\d+)/m.exec(readProcFile(`/proc/${worker}/status`))?.[1];
+    const workers = readProcFile(`/proc/${master}/task/${master}/children`).split(' ');
+    const addresses = connectedTo(workers.filter((pid) => pid !== '' && pid !== worker).map(Number));
+    return (host, port) => addresses.filter((one) => one === hostAndPort(host, port)).length;
   }
 
   /** @throws RouterUnreachable */

@@ -1,14 +1,13 @@
-/**
- * Finds out from /proc which process listens on which port, for error messages. Other users' processes are not visible.
- */
+/** Finds out from /proc which process has which TCP sockets. Other users' processes are not visible. */
 import { readdirSync, readlinkSync } from 'node:fs';
-import { orUndefined } from '../../../base/or-undefined.ts';
-import { readProcFile } from '../../../base/process-usage.ts';
+import { orUndefined } from './or-undefined.ts';
+import { readProcFile } from './process-usage.ts';
 
-/** State 0A is LISTEN in /proc/net/tcp (proc(5)). */
-const LISTEN = '0A';
+/** States in /proc/net/tcp (proc(5)). */
+const [ESTABLISHED, LISTEN] = ['01', '0A'];
 
-interface Listener {
+/** The address is a listener's own, or a connection's remote one. */
+interface TcpSocket {
   /** 4 or 16 bytes in hex, as 32-bit words in host byte order. */
   readonly address: string;
   readonly port: number;
@@ -18,7 +17,7 @@ interface Listener {
 
 /** Returns the program that listens on `port`, such as `nginx (pid 812)`, or undefined if it is not visible. */
 export function portHolder(port: number): string | undefined {
-  const sockets = new Set(listeners().flatMap((one) => (one.port === port ? [one.socket] : [])));
+  const sockets = new Set(socketsIn(LISTEN).flatMap((one) => (one.port === port ? [one.socket] : [])));
   if (sockets.size === 0) return undefined;
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name)))
     if (openFiles(pid).some((file) => sockets.has(file))) return `${nameOf(pid)} (pid ${pid})`;
@@ -29,20 +28,29 @@ export function portHolder(port: number): string | undefined {
  * Returns the addresses that these processes listen on, such as `127.0.0.1:3000`, or `*:3000` for the wildcard address.
  */
 export function listenedOn(pids: readonly number[]): string[] {
-  const files = new Set(pids.flatMap((pid) => openFiles(String(pid))));
-  const own = listeners().filter(({ socket }) => files.has(socket));
-  return [...new Set(own.map(({ address, port }) => `${addressText(address)}:${port}`))];
+  return [...new Set(addressesOf(pids, socketsIn(LISTEN)))];
 }
 
-function listeners(): Listener[] {
-  return ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((table) =>
-    readProcFile(table)
+/** Returns the remote address of each open connection of these processes, such as `127.0.0.1:3000` or `[fd00::1]:80`. */
+export function connectedTo(pids: readonly number[]): string[] {
+  return pids.flatMap((pid) => addressesOf([pid], socketsIn(ESTABLISHED, `/proc/${pid}/net`)));
+}
+
+function addressesOf(pids: readonly number[], sockets: readonly TcpSocket[]): string[] {
+  const files = new Set(pids.flatMap((pid) => openFiles(String(pid))));
+  const own = sockets.filter(({ socket }) => files.has(socket));
+  return own.map(({ address, port }) => `${addressText(address)}:${port}`);
+}
+
+function socketsIn(state: string, folder = '/proc/net'): TcpSocket[] {
+  return ['tcp', 'tcp6'].flatMap((table) =>
+    readProcFile(`${folder}/${table}`)
       .split('\n')
       .slice(1)
       .map((line) => line.trim().split(/\s+/))
-      .filter((fields) => fields[3] === LISTEN)
+      .filter((fields) => fields[3] === state)
       .map((fields) => {
-        const [address = '', port = ''] = fields[1]?.split(':') ?? [];
+        const [address = '', port = ''] = fields[state === LISTEN ? 1 : 2]?.split(':') ?? [];
         return { address, port: Number.parseInt(port, 16), socket: `socket:[${fields[9] ?? ''}]` };
       }),
   );
