@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 1e28a851cfe7c0b6.
+# Written by scripts/controller-manifests.ts from the chart 0523bd68070c1df3.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -160,9 +160,14 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: ['list', 'watch']
+  # Only Events say why the pod of a Job or StatefulSet was refused.
   - apiGroups: [events.k8s.io]
     resources: [events]
-    verbs: [create]
+    verbs: ['list', 'watch', 'create']
+  # A pod's status has only the end of a failed container's output.
+  - apiGroups: ['']
+    resources: [pods/log]
+    verbs: [get]
 ---
 # Source: holdfast/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

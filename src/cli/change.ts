@@ -11,7 +11,7 @@ import type { AppStatus } from '../controller/control.ts';
 import type { Status } from '../platform/status.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { reportUnfinished } from './display/follow-rollout.ts';
-import { follow } from './display/follow.ts';
+import { follow, followRelease } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
 
@@ -64,8 +64,8 @@ export async function change(
   request: ChangeRequest,
 ): Promise<number> {
   const { send, about } = request;
-  let status = await send();
-  if (options.wait) status = (await followChange(request, status, options, context)) ?? status;
+  const first = await send();
+  const status = options.wait ? await followChange(request, first, options, context) : first;
   if (options.json === true) printJson(context, status);
   if (!options.wait || status === undefined) return 0;
   const superseded = supersededBy(status, request);
@@ -73,7 +73,7 @@ export async function change(
     print(context, superseded, 'stderr');
     return EXIT_FAILED;
   }
-  if (isDone(status, about)) return 0;
+  if (isDone(status, about) && !isRolledBack(status, request)) return 0;
   return reportUnfinished('change', describeProblems(status, options), options, context);
 }
 
@@ -82,11 +82,11 @@ export async function change(
  * @param first the status when the change was requested
  */
 async function followChange(
-  { client, about }: ChangeRequest,
-  first: Status | undefined,
+  { client, about, counts }: ChangeRequest,
+  first: AppStatus | undefined,
   options: ChangeOptions,
   context: CommandContext,
-): Promise<Status | undefined> {
+): Promise<AppStatus | undefined> {
   const progress = new Progress(context.stderr, targetFlags(options), readinessOfParts);
   let before = first;
   const poll = async (): Promise<Status | undefined> => {
@@ -98,7 +98,12 @@ async function followChange(
     return status;
   };
   const until = (status: Status): boolean => isDecided(status, about);
-  return follow(poll, { progress, until, quit: context.interrupted, pace: client.pace });
+  const settings = { progress, until, quit: context.interrupted, pace: client.pace };
+  // A count applies to whichever version runs.
+  return (
+    (await (counts === undefined ? followRelease(poll, settings, first?.release) : follow(poll, settings))) ??
+    first
+  );
 }
 
 /** Detects that another command has requested a different count in the meantime. */
@@ -109,6 +114,16 @@ function supersededBy({ services }: Status, { counts = {} }: ChangeRequest): str
       `${name} is to have ${counted(wanted, 'instance')} by now, not ${counts[name] ?? 0}`,
   );
   return words.length === 0 ? undefined : `Overtaken by another change: ${words.join(', ')}.`;
+}
+
+/** After a rollback the service is ready, but not with the version that was asked for. */
+function isRolledBack({ problem, services }: AppStatus, { about = [], counts }: ChangeRequest): boolean {
+  const own = services.filter(({ name }) => about.includes(name)).flatMap(({ instances }) => instances);
+  return (
+    counts === undefined &&
+    problem !== undefined &&
+    own.some(({ state, outdated }) => state === 'ready' && outdated === true)
+  );
 }
 
 /** A failing service does not fail a change to another service. */

@@ -61,11 +61,13 @@ export async function release(
   options: FollowOptions,
   context: CommandContext,
 ): Promise<number> {
+  durationOf('--timeout', options.timeout);
   const images = Object.fromEntries(changes.map(parseChange));
   return followRollout(await releaseImages(targetOf(options, context), images), options, context);
 }
 
 export async function rollback(options: FollowOptions, context: CommandContext): Promise<number> {
+  durationOf('--timeout', options.timeout);
   return followRollout(await rollBack(targetOf(options, context)), options, context);
 }
 

@@ -7,7 +7,7 @@ import { prefixed } from './display/show-output.ts';
 export interface LogsOptions extends CommonOptions {
   readonly follow?: boolean;
   /** How many existing lines of each source to start with. */
-  readonly lines: number;
+  readonly lines?: number;
 }
 
 export async function logs(
@@ -16,7 +16,9 @@ export async function logs(
   context: CommandContext,
 ): Promise<number> {
   const client = await connect(targetOf(options, context));
-  await client.logs({ about, lines: options.lines, follow: options.follow === true }, (line) => {
+  // A failed migration's error is often the first line of a long output.
+  const { lines = about === 'migrations' ? 10_000 : 100 } = options;
+  await client.logs({ about, lines, follow: options.follow === true }, (line) => {
     if (options.json === true) printJson(context, line);
     else print(context, prefixed(line, context.stdout));
   });

@@ -1,6 +1,7 @@
 /** `holdfast status` shows the health of every component, once or continuously. */
 import { EXIT_FAILED } from '../base/errors.ts';
 import { withTargetFlags } from '../base/advice.ts';
+import { excerpt } from '../base/excerpt.ts';
 import { sleep } from '../base/sleep.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
@@ -19,8 +20,8 @@ export interface StatusOptions extends CommonOptions {
 
 /** The refresh interval of `--watch`, in ms. */
 const WATCH_INTERVAL = 1_000;
-/** This many lines of a failing instance's output are shown. */
-const LAST_LINES = 5;
+/** This many lines of a failing instance's output are read. The database's error is at the end of a log of many runs. */
+const LINES = { instance: 2_000, database: 5 } as const;
 
 /** @returns 0 when everything is ready, no backup is failing and no database server differs, 1 otherwise */
 export async function status(options: StatusOptions, context: CommandContext): Promise<number> {
@@ -71,8 +72,12 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
     ...failing,
   ];
   const outputs = broken.map(async (id) => {
-    const lines = await client.lastLines(id, LAST_LINES);
-    return [`\nlast lines of ${id}`, ...lines.map((line) => paint('dim', `  ${line}`))].join('\n');
+    const all = await client.lastLines(id, id === 'database' ? LINES.database : LINES.instance);
+    const lines = all.length === 0 ? [] : excerpt(all.join('\n')).split('\n');
+    return [
+      `\n${lines.length < all.length ? 'first and ' : ''}last lines of ${id}`,
+      ...lines.map((line) => paint('dim', `  ${line}`)),
+    ].join('\n');
   });
   const hint = await schemaHint(found, (id, lines) => client.lastLines(id, lines));
   return [

@@ -15,7 +15,7 @@ import { componentOfStep, describeStep } from '../platform/step.ts';
 import { settleBackup } from './backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { printBackupWarnings } from './display/backup-warnings.ts';
-import { follow } from './display/follow.ts';
+import { follow, followRelease } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
 import { painter, type Paint } from './display/render-status.ts';
@@ -91,7 +91,7 @@ async function detached(call: UpCall): Promise<number> {
   const { local } = call;
   const started = await local.start();
   if (started === undefined) return applyToRunning(call);
-  const status = await followRelease(call, () => local.startingStatus(started), { gone: started.gone });
+  const status = await followUp(call, () => local.startingStatus(started), { gone: started.gone });
   // Another `up` got the lock first, so its controller gets the file instead.
   if (started.wasTaken()) return applyToRunning(call);
   if (started.gone.aborted) throw await started.why();
@@ -104,14 +104,13 @@ async function detached(call: UpCall): Promise<number> {
 async function applyToRunning(call: UpCall): Promise<number> {
   const { local, options, context } = call;
   const release = await local.apply(options.restart === true);
-  const status = await followRelease(call, () => local.status(), { release });
+  const status = await followUp(call, () => local.status(), { release });
   if (options.json !== true && status !== undefined && isActive(status))
     print(context, describeApplied(options, status.state === 'ready'), 'stderr');
   return report(status, call);
 }
 
-/** @throws OperationError if another release replaces this one, whose success would say nothing about this command's version */
-async function followRelease(
+function followUp(
   { local, context }: UpCall,
   poll: () => Promise<AppStatus | undefined>,
   {
@@ -119,17 +118,9 @@ async function followRelease(
     gone = context.interrupted,
   }: { readonly release?: string | undefined; readonly gone?: AbortSignal },
 ): Promise<AppStatus | undefined> {
-  let own = release;
-  const isOvertaken = (status: AppStatus): boolean => status.release !== (own ??= status.release);
-  const status = await follow(poll, {
-    progress: new Progress(context.stderr),
-    until: (seen) => isOvertaken(seen) || isDecided(seen),
-    quit: AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]),
-    pace: local.pace,
-  });
-  if (status !== undefined && isOvertaken(status))
-    throw new OperationError('another release has replaced this one. To follow it: holdfast status --watch');
-  return status;
+  const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]);
+  const progress = new Progress(context.stderr);
+  return followRelease(poll, { progress, until: isDecided, quit, pace: local.pace }, release);
 }
 
 function isActive({ migrations, problem }: AppStatus): boolean {

@@ -32,6 +32,7 @@ export async function steerCanaries(
   { action, service }: { readonly action: RolloutRequest['action']; readonly service: string | undefined },
   signal: AbortSignal,
 ): Promise<ServiceRollout[]> {
+  const release = (await control.status())?.release;
   let canaries = await canariesOf(control, service);
   const states = ['serving', 'paused', ...(action === 'promote' ? [] : ['starting'])];
   const chosen = canaries.filter(({ state }) => states.includes(state));
@@ -47,7 +48,9 @@ export async function steerCanaries(
       : chosen.some((one) => one.stage === stage && one.state === state);
   const hasActed = async (): Promise<boolean> =>
     !(canaries = await canariesOf(control, service)).some(isPending);
-  if (await pollUntil(hasActed, { interval: control.pace, timeout: REQUEST_TIMEOUT, signal }))
-    return canaries;
+  const isDone = await pollUntil(hasActed, { interval: control.pace, timeout: REQUEST_TIMEOUT, signal });
+  if ((await control.status())?.release !== release)
+    throw new OperationError('another release has replaced this one');
+  if (isDone) return canaries;
   throw new OperationError(`the request is stored, but has not taken effect yet${messages()}`);
 }

@@ -77,6 +77,8 @@ async function planDeploy(target: Target, request: DeployRequest): Promise<Deplo
   await refuseTooOld(cluster.client, { namespace: cluster.namespace, name: file.app.name });
   for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
   if (restore === undefined) await checkSecrets(cluster, file.app, target, wait !== false);
+  await requireVolumes({ ...cluster, app: file.app }, target.notify);
+  warnOfBalancer(file.app, target.notify);
   const migrations = await migrationsForImage(file);
   const needsImages = migrations !== undefined || builtServices(file).length > 0;
   const preparation =
@@ -100,9 +102,14 @@ async function planDeploy(target: Target, request: DeployRequest): Promise<Deplo
 function consentIn({
   copyLogin,
   allowPublic,
+  force,
   restore,
-}: DeployRequest): Record<'mayCopyLogin' | 'mayPublish', boolean> {
-  return { mayCopyLogin: copyLogin === true, mayPublish: allowPublic === true || restore !== undefined };
+}: DeployRequest): Record<'mayCopyLogin' | 'mayPublish' | 'force', boolean> {
+  return {
+    force: force === true,
+    mayCopyLogin: copyLogin === true,
+    mayPublish: allowPublic === true || restore !== undefined,
+  };
 }
 
 async function loadForCluster(
@@ -174,8 +181,6 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const application = { ref, spec, force: request.force === true, hold: request.restore?.hold };
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
-  await requireVolumes({ client, namespace, app: file.app }, target.notify);
-  warnOfBalancer(file.app, target.notify);
   for (const upload of files) await uploadFiles(client, upload);
   const object = await applyApp(client, application);
   for (const upload of files) await tieToApp(client, upload, object);

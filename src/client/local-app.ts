@@ -13,7 +13,7 @@ import { updateSavedShell } from '../platform/machine/systemd/saved-shell.ts';
 import type { LogLine, Target } from './app-client.ts';
 import { controlClient, NotRunning, requireStillRunning, unlessGone } from './machine/control-client.ts';
 import type { LocalVersion } from './machine/local-setup.ts';
-import { followLogs, lastLines } from './machine/log-reader.ts';
+import { followLogs, lastOutput } from './machine/log-reader.ts';
 import { runningMismatch } from './machine/running-version.ts';
 import { shellValues } from './machine/shell-values.ts';
 import { startController, type StartedController } from './machine/start-controller.ts';
@@ -118,7 +118,7 @@ export class LocalApp {
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {
-    return (await lastLines(this.setup.state.logs, id, count)).map(({ text }) => text);
+    return lastOutput(this.setup.state, id, count);
   }
 
   /** Calls `onLine` for the new output of every process except the controller, until `signal` is aborted. */

@@ -38,6 +38,24 @@ export function readinessOfRelease(status: AppStatus): PartReadiness[] {
   );
 }
 
+export const HAS_OLD_USERS =
+  'some users stay on the previous version until their sessions move or end, or stateful.drain is over';
+
+/** An App on a cluster is ready while its old pods drain, but its version does not serve everybody yet. */
+export function untilOldUsersLeave(status: AppStatus): AppStatus {
+  const waits = status.services
+    .filter(({ stateful }) => stateful)
+    .filter(({ instances }) =>
+      instances.some(
+        ({ state, outdated, pinned }) => state === 'leaving' && outdated === true && pinned !== 0,
+      ),
+    )
+    .map(({ name }) => ({ part: name, reason: HAS_OLD_USERS }));
+  return status.state !== 'ready' || waits.length === 0
+    ? status
+    : { ...status, state: 'changing', waiting: waits };
+}
+
 function componentReadiness(
   { name, state, problem, isReady, whenReady }: Component,
   { waiting }: AppStatus,

@@ -2,15 +2,18 @@
 import type { AppStatus } from '../controller/control.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { ClusterControl } from './kubernetes/app-control.ts';
+import { releaseOf } from './kubernetes/app-status.ts';
 import type { ClusterApp } from './kubernetes/connection.ts';
 import { readHealthOutput } from './kubernetes/health-output.ts';
 
 export interface Rollout {
   readonly name: string;
   readonly generation: number;
+  /** See `AppStatus.release`. */
+  readonly release?: string;
   /** The polling interval for `status`, in ms. */
   readonly pace: number;
-  /** Returns undefined until the controller has observed this generation. */
+  /** Returns undefined until the controller has observed this generation, or another release has replaced it. */
   status(): Promise<AppStatus | undefined>;
   /** Returns what the failing health checks have printed, as one paragraph for each service. */
   healthOutput?(status: AppStatus): Promise<string[]>;
@@ -20,14 +23,18 @@ export interface Rollout {
 export function rolloutOf(app: ClusterApp, object: AppObject): Rollout {
   const { generation = 1 } = object.metadata;
   const control = new ClusterControl(app);
+  const release = releaseOf(object);
   return {
+    release,
     name: app.ref.name,
     generation,
     pace: control.pace,
     healthOutput: (status) => readHealthOutput(app, status),
     async status() {
       const observed = await control.observe();
-      return observed.generation < generation ? undefined : observed.status;
+      return observed.generation < generation && observed.status.release === release
+        ? undefined
+        : observed.status;
     },
   };
 }

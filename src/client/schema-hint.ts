@@ -4,7 +4,7 @@
 import type { AppStatus } from '../controller/control.ts';
 
 /** This many lines are searched, because a stack trace may follow the error. */
-const LINES = 60;
+const LINES = 2_000;
 /** These match MariaDB's errors 1142 and 1370, and 1044. */
 const REFUSAL = /\b[A-Z ]+ command denied to user '?holdfast-service-([a-z0-9-]+)/;
 const DATABASE_REFUSAL = /Access denied for user '?holdfast-service-([a-z0-9-]+)\S* to database/;

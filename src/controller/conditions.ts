@@ -81,7 +81,12 @@ function stalledBy(result: ReconcileResult): ReasonAndMessage | undefined {
     : (stalledRelease(result) ?? stalledInstances(result));
 }
 
-function stalledInstances({ unready }: ReconcileResult): ReasonAndMessage | undefined {
+function stalledInstances({ unready, refusedPods }: ReconcileResult): ReasonAndMessage | undefined {
+  if (refusedPods !== undefined)
+    return [
+      'PodRefused',
+      `${refusedPods}\nDeploy a corrected file, or remove the cause: Kubernetes keeps trying.`,
+    ];
   if (unready === undefined) return undefined;
   return ['InstanceUnready', `${unready}\nSee why: holdfast logs. To replace it: holdfast restart`];
 }

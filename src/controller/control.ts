@@ -10,7 +10,7 @@ import type { RolloutRequests } from '../scaling/rollout-request.ts';
 export interface AppStatus extends Status {
   /** What a person must fix: a rollback, or on a cluster whatever the `Stalled` condition says. */
   readonly problem?: string;
-  /** Machine only: identifies the desired version. */
+  /** Identifies the desired version. */
   readonly release?: string;
 }
 

@@ -24,6 +24,7 @@ import type { Desired } from './desired.ts';
 import type { HealthFacts } from './health-conditions.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import { observeAndPlan } from './observe-and-plan.ts';
+import { isUpToDate } from './phases/objects.ts';
 import { CLUSTER_PHASES } from './plan.ts';
 import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
@@ -77,6 +78,8 @@ export interface ReconcileResult extends HealthFacts {
   readonly refused?: string;
   /** Services that did not become ready in time, with no version to roll back to. */
   readonly stuck?: string;
+  /** The pods that the application waits for, and that Kubernetes keeps refusing. */
+  readonly refusedPods?: string;
   /** Instances that have been unready for too long, with their causes. */
   readonly unready?: string;
   /** What the API server has denied. All other steps were carried out. */
@@ -119,7 +122,11 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
     // A release that is being rolled back no longer counts as stuck.
     ...(steps.some(({ kind }) => kind === 'roll-back')
       ? {}
-      : defined({ stuck: stuckServices(desired, observed), unready: unreadyInstances(desired, observed) })),
+      : defined({
+          stuck: stuckServices(desired, observed),
+          unready: unreadyInstances(desired, observed),
+          refusedPods: awaitedPods(status, observed),
+        })),
   };
 }
 
@@ -199,11 +206,12 @@ async function noteContract(
  * On the first deployment, instances start before their migrations are applied and wait for them. That time does not
  * count.
  */
-function stuckServices(
-  { active }: Desired,
-  { rollouts = {}, instances, now }: Observation,
-): string | undefined {
-  const services = active?.app.services ?? [];
+function stuckServices({ active, latest }: Desired, observed: Observation): string | undefined {
+  const { rollouts = {}, instances, now } = observed;
+  // A corrected version must not inherit the failure of the one that it is about to replace.
+  const services = (active?.app.services ?? []).filter(
+    ({ name }) => active?.templates[name] === latest.templates[name] && isUpToDate(name, observed),
+  );
   const words = services.flatMap(({ name, health }) => {
     const { state, problem = 'it does not become ready' } = rollouts[name] ?? {};
     const hasJustBegun = instances.some(
@@ -212,6 +220,16 @@ function stuckServices(
     return state === 'stuck' && !hasJustBegun ? [`${name}: ${problem}`] : [];
   });
   return words.length === 0 ? undefined : words.join('; ');
+}
+
+function awaitedPods({ waiting }: Status, observed: Observation): string | undefined {
+  const words = (observed.refusedPods ?? [])
+    .filter(
+      ({ part, isLasting }) =>
+        isLasting && waiting.some((one) => one.part === part) && isUpToDate(part, observed),
+    )
+    .map(({ part, reason }) => `${part}: ${reason}`);
+  return words.length === 0 ? undefined : words.join('\n');
 }
 
 /** Returns the message of a denied step, so that it does not block other components. */

@@ -55,6 +55,7 @@ export function statusOf(input: StatusInput): Status {
     ...defined({
       idle: servingOf(desired).idle?.reason,
       jobs: jobStatuses(input),
+      refusedPods: observed.refusedPods?.map(({ part, reason }) => ({ part, reason })),
       acknowledge: app.acknowledge,
       volumesWithoutBackup: volumesWithoutBackup(app),
     }),

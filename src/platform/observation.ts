@@ -244,6 +244,17 @@ export interface BackendObservation {
   readonly servers: readonly RoutedServer[];
 }
 
+/** A migration command that has run for this many ms is shown with advice for the case that it hangs. */
+export const MAY_HANG_AFTER_MS = 300_000;
+
+/** A pod that Kubernetes does not create. */
+export interface RefusedPod {
+  readonly part: string;
+  readonly reason: string;
+  /** Waiting is unlikely to help. It is never set for a service, whose rollout is then stuck. */
+  readonly isLasting: boolean;
+}
+
 export interface RouterObservation {
   /** `failed` means that it has exited more than once in a row and is waiting for its next restart. */
   readonly state: 'absent' | 'starting' | 'ready' | 'failed';
@@ -338,6 +349,8 @@ export interface Observation {
   readonly handOvers?: Readonly<Record<string, HandoffActivity>>;
   /** Kubernetes only: the application's objects, and the rollout of each service. */
   readonly objects?: readonly ObjectObservation[];
+  /** Kubernetes only. */
+  readonly refusedPods?: readonly RefusedPod[];
   readonly rollouts?: Readonly<Record<string, RolloutObservation>>;
   /** Kubernetes only. */
   readonly redundancy?: RedundancyObservation;

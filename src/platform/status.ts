@@ -161,6 +161,7 @@ export const STATUS_SCHEMA = z
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,
     waiting: list(wait),
+    refusedPods: list(wait.describe('A pod that Kubernetes does not create, and its words.')).exactOptional(),
     acknowledge: list(text('A part of a standing warning that the user has accepted.')).exactOptional(),
     volumesWithoutBackup: list(
       text('The name of a volume, if the application has no backups.'),

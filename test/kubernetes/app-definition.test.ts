@@ -186,6 +186,7 @@ const STATUS: Complete<Status> = {
   url: null,
   idle: 'this is a replica site',
   acknowledge: ['visits'],
+  refusedPods: [{ part: 'login', reason: 'exceeded quota' }],
   volumesWithoutBackup: ['uploads'],
   state: 'changing',
   jobs: [

@@ -5,6 +5,7 @@ import { version } from '../../src/base/own-build.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { buildImages } from './support/cluster.ts';
+import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { loadWithFile } from './support/more-tags.ts';
 import { onCluster } from './support/shop-folder.ts';
@@ -97,6 +98,53 @@ describe('a framework application on a cluster', () => {
     assert.match(await answer(), /mail/);
   });
 
+  it('is told by deploy why it is stuck, and exit code 0 means that the deployed version serves', async () => {
+    const file = (keys: string, run = 'node login/main.ts migrate'): string => `name: ${NAME}
+services: { web: { image: '${IMAGE}', instances: { min: 1 }, stop: 1s, health: { ready: /ready, start: 20s }, ${keys} } }
+router: { instances: 1 }
+database: { topology: single, storage: 256Mi }
+migrations: { run: ${JSON.stringify(run)} }
+`;
+    await using shop = await DeployedFolder.create(holdfast, 'refused', file(''));
+    await shop.kubectl('label', 'namespace', shop.namespace, 'pod-security.kubernetes.io/enforce=restricted');
+    const deploy = async (code: number, text: string): Promise<string> => {
+      await shop.folder.write('holdfast.yaml', text);
+      const result = await shop.run('deploy', '--timeout=3m');
+      assert.equal(result.code, code, result.stderr);
+      assert.doesNotMatch(result.stderr, /Not ready after/);
+      return result.stderr;
+    };
+    const refusal = (part: string, words: string): RegExp =>
+      new RegExp(`${part}: Kubernetes refuses its pod: ${words}`);
+    assert.match(await deploy(1, file('runAsRoot: true')), refusal('migrations', 'violates PodSecurity'));
+    assert.match((await shop.run('doctor')).stdout, refusal('migrations', 'violates PodSecurity'));
+
+    const trace = 'echo no such column; for n in $(seq 150); do echo "detail $n"; done; exit 3';
+    assert.match(await deploy(1, file('', trace)), /no such column[^]*detail 150/);
+    assert.match((await shop.run('logs', 'migrations')).stdout, /no such column/);
+
+    // The Job's name does not depend on its resources.
+    const limits = [{ type: 'Container', max: { memory: '2Gi' } }];
+    await shop.apply({ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'most' }, spec: { limits } });
+    assert.match(
+      await deploy(1, file('resources: { memory: 3Gi }')),
+      refusal('migrations', '.*maximum memory'),
+    );
+    await deploy(0, file('resources: { memory: 256Mi }'));
+    const rolledBack = await deploy(1, file('resources: { memory: 3Gi }'));
+    assert.match(
+      rolledBack,
+      refusal('web', '.*maximum memory.*\\n[^]*last known good version is active again'),
+    );
+
+    const overtaken = deploy(1, file('args: [sleep, "3600"]'));
+    await until('it is applied', READY_WITHIN, async () =>
+      (await shop.kubectl('get', 'app', '-o', 'yaml')).includes('3600'),
+    );
+    assert.doesNotMatch(await deploy(0, file('env: { RELEASE: { value: last } }')), /✘/);
+    assert.match(await overtaken, /another release has replaced this one/);
+  });
+
   it('reports a command that hangs with its output, and stops it at migrations.timeout', async () => {
     await using folder = await AppFolder.create(`name: ${NAME}\nservices: { web: { image: '${IMAGE}' } }\n`, {
       env: { KUBECONFIG: holdfast.cluster.kubeconfig },
@@ -104,7 +152,7 @@ describe('a framework application on a cluster', () => {
     await app.applySpec(spec('echo all migrated; exec sleep 3600', { timeout: '30s' }));
     await until('status shows it', READY_WITHIN, async () => {
       const { stdout } = await onCluster(folder, app.namespace, ['status']);
-      return /running since .*kubectl delete job[^]*last lines of migrations\s+all migrated/.test(stdout);
+      return /running since [^]*last lines of migrations\s+all migrated/.test(stdout);
     });
     await migrationsReport(/migrations\.timeout/);
     assert.match(await answer(), /mail/);
@@ -113,9 +161,6 @@ describe('a framework application on a cluster', () => {
     const same = ['CLI', 'controller', 'chart holdfast'].map((part) => `${part} ${version()}`);
     assert.match(stdout, new RegExp(`✔ versions +${same.join(', ')}`));
     await app.applySpec(spec('true'), { labels: { 'helm.sh/chart': 'app-0.1.0' } });
-    assert.match(
-      (await onCluster(folder, app.namespace, ['status'])).stderr,
-      /differ: .*chart app 0\.1\.0 or 0\.2\.0/,
-    );
+    assert.match((await onCluster(folder, app.namespace, ['status'])).stderr, /differ: .*chart app 0\.1\.0/);
   });
 });

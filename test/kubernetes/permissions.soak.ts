@@ -20,13 +20,14 @@ const GONE = 90_000;
 
 /**
  * These permissions are needed although this test never uses them: an owner's finalizers where owner references are
- * protected, the routers' permissions (which the controller must hold to grant them), and those for a dead node, a
+ * protected, the routers' permissions (which the controller must hold to grant them), and those for a crash, a dead node, a
  * Gateway, a database with several servers, a Helm release, autoscaling or the manual run of a job.
  */
 const UNASKED = [
   'delete /pods',
   'update holdfast.dev/apps/finalizers',
   'patch /pods/status',
+  'get /pods/log',
   'patch holdfast.dev/apps',
   'update holdfast.dev/apps',
   'patch batch/jobs',

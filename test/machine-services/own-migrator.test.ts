@@ -91,7 +91,7 @@ test('a framework that migrates by itself', async (t) => {
       await app.edit('green', 'grey');
       await app.must('migrate', 'run', '--no-wait');
       await statusWhen(app, 'the command is reported', ({ waiting }) =>
-        waiting.some(({ reason }) => /running for .*"all migrated".*kill -TERM -\d+/.test(reason)),
+        waiting.some(({ reason }) => /running for .*\(pid \d+\).*"all migrated"/.test(reason)),
       );
       await app.edit('service: shop', 'service: shop, timeout: 1s');
       const up = await app.run(['up', '--detach']);

@@ -67,9 +67,14 @@
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: {{ toJson $look }}
+# Only Events say why the pod of a Job or StatefulSet was refused.
 - apiGroups: [events.k8s.io]
   resources: [events]
-  verbs: [create]
+  verbs: {{ append $look "create" | toJson }}
+# A pod's status has only the end of a failed container's output.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
 {{- end -}}
 
 {{/* The cluster-scoped permissions. */}}

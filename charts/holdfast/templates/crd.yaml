@@ -2451,6 +2451,19 @@ spec:
                         type: string
                         description: What it waits for.
                   x-kubernetes-list-type: atomic
+                refusedPods:
+                  type: array
+                  items:
+                    type: object
+                    description: A pod that Kubernetes does not create, and its words.
+                    properties:
+                      part:
+                        type: string
+                        description: A component, a service or an instance.
+                      reason:
+                        type: string
+                        description: What it waits for.
+                  x-kubernetes-list-type: atomic
                 acknowledge:
                   type: array
                   items:

@@ -28,7 +28,11 @@ export function addOperate(addCommand: AddCommand): void {
   )
     .argument('[about]', 'a service, an instance, a job, database, migrations, ledger, router or controller')
     .option('-f, --follow', 'keep printing new lines')
-    .option('-n, --lines <number>', 'how many existing lines of each source to show', count, 100);
+    .option(
+      '-n, --lines <number>',
+      'how many existing lines of each source to show (default: 100, or 10000 for migrations)',
+      count,
+    );
   add<ChangeOptions>(
     'scale',
     'change the number of instances',

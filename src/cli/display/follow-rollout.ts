@@ -7,7 +7,7 @@ import type { AppStatus } from '../../controller/control.ts';
 import { settleBackup } from '../backup/settle-backup.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { durationOf } from '../duration-option.ts';
-import { follow } from './follow.ts';
+import { followRelease } from './follow.ts';
 import { printBackupWarnings } from './backup-warnings.ts';
 import { print, printJson } from './output.ts';
 import { Progress } from './progress.ts';
@@ -23,7 +23,7 @@ export interface FollowOptions extends CommonOptions {
 /** After this many ms without a response from the controller, the user is pointed to `doctor`. */
 const PATIENCE = 10_000;
 
-/** @returns 0 when the rollout is complete, 1 when it fails or times out */
+/** @returns 0 when the rollout is complete, 1 when it fails, times out or is interrupted */
 export async function followRollout(
   rollout: Rollout,
   options: FollowOptions,
@@ -47,7 +47,7 @@ export async function followRollout(
   };
   const quit = AbortSignal.any([limit, context.interrupted]);
   try {
-    const status = await follow(poll, { progress, until: isDecided, quit, pace });
+    const status = await followRelease(poll, { progress, until: isDecided, quit, pace }, rollout.release);
     const code = report(status && (await settleBackup(status, options, context)), options, context);
     if (code !== 0 && status !== undefined)
       for (const text of (await rollout.healthOutput?.(status)) ?? []) print(context, text, 'stderr');
@@ -67,7 +67,7 @@ function report(status: AppStatus | undefined, options: FollowOptions, context: 
   return reportUnfinished('rollout', failure(status, options), options, context);
 }
 
-/** Ctrl-C only ends the waiting, so it is no failure. */
+/** Ctrl-C only ends the waiting. The outcome is then unknown, which a pipeline must not take for success. */
 export function reportUnfinished(
   what: string,
   problem: string,
@@ -77,7 +77,7 @@ export function reportUnfinished(
   const { aborted } = context.interrupted;
   const continues = `The ${what} continues in the background; see: holdfast status${targetFlags(options)}`;
   print(context, aborted ? continues : problem, 'stderr');
-  return aborted ? 0 : EXIT_FAILED;
+  return EXIT_FAILED;
 }
 
 function failure(status: AppStatus | undefined, options: FollowOptions): string {

@@ -4,7 +4,7 @@
  */
 import { withTargetFlags } from '../../base/advice.ts';
 import { duration } from '../../base/format.ts';
-import { readinessOfRelease, type PartReadiness } from '../../client/readiness.ts';
+import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '../../client/readiness.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { folded } from '../../controller/problems/problem-text.ts';
 import { describeStep } from '../../scaling/canary/verdict.ts';
@@ -16,7 +16,7 @@ const FIRST_REMINDER = 5_000;
 
 export class Progress {
   readonly #stream: NodeJS.WriteStream;
-  readonly #flags: string;
+  readonly flags: string;
   readonly #partsOf: typeof readinessOfRelease;
   readonly #paint: Paint;
   readonly #picture: LiveDisplay | undefined;
@@ -29,6 +29,7 @@ export class Progress {
   readonly #canarySteps = new Map<string, string>();
   /** The verdicts that were printed, or belong to an earlier release. */
   #verdicts: Set<string> | undefined;
+  readonly #obstacles = new Set<string>();
   #frame = 0;
   /** How long the migrations must have run for the next reminder, in ms. */
   #remindAfter = FIRST_REMINDER;
@@ -36,7 +37,7 @@ export class Progress {
 
   /** @param flags point the commands that it shows at a cluster */
   constructor(stream: NodeJS.WriteStream, flags = '', partsOf = readinessOfRelease) {
-    [this.#stream, this.#flags, this.#partsOf] = [stream, flags, partsOf];
+    [this.#stream, this.flags, this.#partsOf] = [stream, flags, partsOf];
     this.#paint = painter(stream);
     this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
   }
@@ -50,6 +51,7 @@ export class Progress {
       else if (!this.#doneAt.has(name)) this.#doneAt.set(name, Date.now());
     }
     this.#remindOfMigrations(status);
+    this.#printObstacles(status);
     this.#printVerdicts(status);
     this.#frame++;
     if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
@@ -67,13 +69,26 @@ export class Progress {
   }
 
   /** Without a terminal nothing else would show a hanging command, and a terminal cuts off the end of the line. */
-  #remindOfMigrations({ migrations, waiting }: AppStatus): void {
+  #remindOfMigrations({ migrations, waiting, refusedPods = [] }: AppStatus): void {
     const reason = waiting.find(({ part }) => part === 'migrations')?.reason;
     if (migrations.state !== 'running' || reason === undefined) return;
+    if (refusedPods.some(({ part }) => part === 'migrations')) return;
     this.#migratingSince ??= Date.now();
     if (Date.now() - this.#migratingSince < this.#remindAfter) return;
     this.#remindAfter *= 2;
-    this.note(`migrations: ${reason}`);
+    this.note(`migrations: ${folded(reason)}`);
+  }
+
+  /** These waits can be long, and are no failure yet. */
+  #printObstacles({ waiting, refusedPods = [] }: AppStatus): void {
+    for (const { part, reason } of [
+      ...refusedPods,
+      ...waiting.filter((one) => one.reason === HAS_OLD_USERS),
+    ]) {
+      const text = `${part}: ${reason}`;
+      if (!this.#obstacles.has(text)) this.note(text);
+      this.#obstacles.add(text);
+    }
   }
 
   #printVerdicts({ services }: AppStatus): void {
@@ -95,7 +110,7 @@ export class Progress {
       const step = `${rollout.state} ${rollout.share}`;
       // What a step waits for in its first moment says nothing about it.
       const text = rollout.state === 'paused' ? rollout.message : rollout.message.replace(/: .*/s, '');
-      if (this.#canarySteps.get(name) !== step) this.note(`${name}: ${withTargetFlags(text, this.#flags)}`);
+      if (this.#canarySteps.get(name) !== step) this.note(`${name}: ${withTargetFlags(text, this.flags)}`);
       this.#canarySteps.set(name, step);
     }
   }
@@ -107,7 +122,7 @@ export class Progress {
         ? this.#paint('red', '✘')
         : this.#paint('yellow', '◐◓◑◒'.charAt(this.#frame % 4));
     const took = part.done ? duration((this.#doneAt.get(part.name) ?? 0) - this.#begun) : '';
-    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', withTargetFlags(folded(part.text), this.#flags))}`;
+    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', withTargetFlags(folded(part.text), this.flags))}`;
   }
 
   /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */

@@ -8,7 +8,7 @@ import { replicationState, withAlignedPositions } from '../../client/database/me
 import type { AppStatus } from '../../controller/control.ts';
 import { problemsOf } from '../../controller/problems/find-problems.ts';
 import { isFault, type Problem } from '../../controller/problems/order-problems.ts';
-import { causeText, folded, problemText } from '../../controller/problems/problem-text.ts';
+import { causeText, folded, instanceState, problemText } from '../../controller/problems/problem-text.ts';
 import { acknowledgedWarnings, withoutAcknowledged } from '../../controller/problems/standing-warnings.ts';
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { COMPONENT_NAMES, componentsOf, type Component } from '../../platform/components.ts';
@@ -180,7 +180,7 @@ function renderInstance(instance: InstanceStatus, { now, paint, width }: Instanc
   ].filter((fact) => fact !== undefined);
   const problem =
     instance.problem === undefined ? '' : `\n      ${paint('yellow', indent(folded(instance.problem)))}`;
-  return `  ${instance.id.padEnd(width)}${paintState(instance.state, paint)}  ${paint('dim', facts.join(', '))}${problem}`;
+  return `  ${instance.id.padEnd(width)}${paintState(instanceState(instance), paint)}  ${paint('dim', facts.join(', '))}${problem}`;
 }
 
 function describeSessions({ sessions, pinned }: InstanceStatus): string | undefined {

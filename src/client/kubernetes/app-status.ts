@@ -1,5 +1,6 @@
 /** Converts the status of an App resource to the status that a machine would report. Pure. */
 import { defined } from '../../base/defined.ts';
+import { shortDigest } from '../../base/digest.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition, readinessOf, type Readiness } from '../../platform/kubernetes/observe/readiness.ts';
@@ -23,7 +24,19 @@ export function statusOfApp(object: AppObject): AppStatus {
   const waiting = readiness.state === 'unseen' ? [waits, ...known.waiting] : known.waiting;
   const migrations = { ...NOTHING.migrations, ...known.migrations };
   const services = known.services.map(completed);
-  return { ...known, migrations, services, waiting, ...state, ...defined({ problem }) };
+  return {
+    ...known,
+    migrations,
+    services,
+    waiting,
+    ...state,
+    ...defined({ problem }),
+    release: releaseOf(object),
+  };
+}
+
+export function releaseOf({ spec }: AppObject): string {
+  return shortDigest(JSON.stringify(spec ?? null));
 }
 
 const NOTHING: Omit<Status, 'name'> = {
@@ -104,8 +117,10 @@ export function podUidOf({ incarnation }: InstanceStatus): string {
 }
 
 function isUnseenRetry({ migrations }: Status, object: AppObject, { heldSince }: PendingOverrides): boolean {
-  const since = appCondition(object, 'Stalled')?.lastTransitionTime;
-  return heldSince !== undefined && migrations.state === 'held' && since === heldSince;
+  const { lastTransitionTime: since, reason } = appCondition(object, 'Stalled') ?? {};
+  return (
+    heldSince !== undefined && (migrations.state === 'held' || reason === 'PodRefused') && since === heldSince
+  );
 }
 
 function retried(status: AppStatus): AppStatus {

@@ -65,6 +65,8 @@ async function heldUpBy(kind: 'migrate' | 'contract'): Promise<Simulation> {
   simulation.release(SECOND);
   await untilStuck(simulation, kind);
   simulation.release(THIRD);
+  // The new spec replaces the Job, but the contract is still due.
+  if (kind === 'contract') await untilStuck(simulation, kind);
   await simulation.settle();
   return simulation;
 }
@@ -84,12 +86,8 @@ test("a release that waits for a contract that can't start reports it; `migrate 
   assert.equal(active(simulation), THIRD);
 });
 
-test("`migrate run` permanently removes an abandoned release's Job that can't start", async () => {
+test("a new release replaces an abandoned release's Job that can't start", async () => {
   const simulation = await heldUpBy('migrate');
-  assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`the previous run, ${WAY_OUT}`));
-  assert.equal(active(simulation), FIRST);
-  assert.equal(await migrateRun(simulation), 1);
-  await simulation.settle();
   assert.equal(active(simulation), THIRD);
   assert.ok(!simulation.kubernetes.migrated.has('files:2'));
   assert.equal(await migrateRun(simulation), 0, 'Jobs that are complete stay');

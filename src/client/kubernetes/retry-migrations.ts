@@ -5,6 +5,7 @@ import { isConditionTrue, type Job, type Pod } from '../../platform/kubernetes/o
 import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
+import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 
 /**
  * Deletes only the Jobs that have failed or cannot start. This never skips a contract: the controller has recorded that
@@ -19,7 +20,8 @@ export async function retryMigrations(
   const own = appSelector({ namespace, name }, 'migrations');
   const { items: jobs } = await client.list<Job>(RESOURCE_TYPES.Job, own);
   const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, own);
-  const stuck = jobs.filter(
+  const explained = await Promise.all(jobs.map((job) => readRefusal(client, job, pods)));
+  const stuck = explained.filter(
     (job) => isConditionTrue(job, 'Failed') || startProblem(job, { pods, now }) !== undefined,
   );
   for (const { metadata } of stuck)

@@ -13,6 +13,8 @@ import { JOB_LABEL, runOf } from '../../platform/kubernetes/jobs/observe-jobs.ts
 import type { Manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { refusalOf } from '../../platform/kubernetes/observe/pod-refusal.ts';
+import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
 import { stateEntryValue } from '../../platform/kubernetes/state/state-encoding.ts';
 import { claimName } from '../../platform/kubernetes/volumes/volume-claims.ts';
@@ -113,6 +115,8 @@ async function runningPod(client: KubeClient, job: Job, { interrupted, notify }:
   let reported: string | undefined;
   const find = async (): Promise<Pod | undefined> => {
     const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
+    const refusal = pods.length === 0 ? refusalOf(await readRefusal(client, job, pods)) : undefined;
+    if (refusal !== undefined) throw new OperationError(`the command cannot start. ${refusal}`);
     const failure = pods.map((pod) => podProblem(pod, new Set())).find((one) => one?.failed === true);
     if (failure !== undefined) throw new OperationError(`the pod cannot start: ${failure.text}`);
     const { problem } = runOf(job, { pods, silent: new Set(), now: Date.now() });

@@ -18,6 +18,7 @@ import type { ClusterApp } from './connection.ts';
 import { hasController } from './doctor/cluster-checks.ts';
 import { ContainerTail } from './logs/container-tail.ts';
 import { logSources } from './logs/log-source.ts';
+import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 
 export async function runClusterJob(
   app: ClusterApp,
@@ -39,7 +40,11 @@ export async function runClusterJob(
     const job = await client.get<Job>(RESOURCE_TYPES.Job, metadata);
     if (job === undefined) throw new OperationError(`the run of ${name} was cancelled; see: holdfast status`);
     const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
-    const { problem } = runOf(job, { pods, silent: new Set(), now: Date.now() });
+    const { problem } = runOf(pods.length === 0 ? await readRefusal(client, job, pods) : job, {
+      pods,
+      silent: new Set(),
+      now: Date.now(),
+    });
     if (problem !== undefined && problem !== reported) notify(`${name}: ${(reported = problem)}`);
     // This returns when the container has exited or the connection breaks, and the next call continues from there.
     const source = pods.flatMap(logSources).find(({ id, pod, started }) => id === pod && started);

@@ -6,6 +6,7 @@ import { UserError } from '../../base/errors.ts';
 import { readRange, unlessMissing } from '../../base/files.ts';
 import { sleep } from '../../base/sleep.ts';
 import { sizeOf } from '../../platform/machine/processes/log-file.ts';
+import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { LogLine, LogQuery } from '../app-client.ts';
 
 /** The polling interval for followed files, in ms. */
@@ -22,11 +23,19 @@ export async function logIds(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** Returns the last `count` lines of one log. */
-export async function lastLines(folder: string, id: string, count: number): Promise<LogLine[]> {
+/** Returns the last `count` lines of a process's log. An instance's are without those of the earlier instances that had its id. */
+export async function lastOutput(state: StateFolder, id: string, count: number): Promise<string[]> {
+  // Its schema would slow down every `status`.
+  const { readRecords } = await import('../../platform/machine/processes/process-record.ts');
+  const record = (await readRecords(state.processes).catch(() => [])).find((one) => one.id === id);
+  return (await lastLines(state.logs, id, count, record?.outputFrom)).map(({ text }) => text);
+}
+
+/** @param from the first byte, unless the log has been truncated since */
+async function lastLines(folder: string, id: string, count: number, from = 0): Promise<LogLine[]> {
   const path = join(folder, `${id}.log`);
   const size = await sizeOf(path);
-  const text = await readFrom(path, Math.max(0, size - MOST_AT_ONCE), size);
+  const text = await readFrom(path, Math.max(from > size ? 0 : from, size - MOST_AT_ONCE), size);
   const lines = text.split('\n');
   if (lines.at(-1) === '') lines.pop();
   return lines.slice(-count).map((line) => ({ id, text: line }));

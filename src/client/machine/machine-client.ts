@@ -21,7 +21,7 @@ import type {
 import type { InstalledBackup } from '../backup/backup-access.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
-import { lastLines, readLogs } from './log-reader.ts';
+import { lastOutput, readLogs } from './log-reader.ts';
 import { recordedEvents, recordEvent } from './recorded-events.ts';
 import { warnOfOtherController } from './running-version.ts';
 import type { RolloutRequests } from '../../scaling/rollout-request.ts';
@@ -103,7 +103,7 @@ export class MachineClient implements AppClient {
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {
-    return (await lastLines(this.location.state.logs, id, count)).map(({ text }) => text);
+    return lastOutput(this.location.state, id, count);
   }
 
   async runJob(name: string, onLine: (line: LogLine) => void): Promise<JobResult | undefined> {

@@ -38,7 +38,10 @@ export function changesBetween(before: Observation | undefined, after: Observati
   const instances = after.instances.flatMap((instance) => {
     const was = known.get(instance.id);
     if (was?.state === instance.state && was.incarnation === instance.incarnation) return [];
-    return [state(instance.id, instance.state === 'dead' ? 'problem' : 'state', instanceText(instance))];
+    if (instance.state !== 'dead') return [state(instance.id, 'state', instanceText(instance))];
+    return instance.problem === undefined
+      ? [state(instance.id, 'state', 'stopped')]
+      : [state(instance.id, 'problem', instanceText(instance))];
   });
   const jobs = newResults((before ?? after).jobs, after.jobs).map(({ name, last }) =>
     state(jobId(name), last.succeeded ? 'state' : 'problem', describeResult(last)),

@@ -43,3 +43,9 @@ export function lacksSecrets({ observed }: PhaseInput): boolean {
     ({ kind, state }) => kind === 'Secret' && (state === 'missing' || state === 'different'),
   );
 }
+
+/** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */
+export function isUpToDate(name: string, { objects = [] }: PhaseInput['observed']): boolean {
+  // An orphan is deleted only after the release is accepted.
+  return objects.every(({ part, state }) => part !== name || state === 'as-wanted' || state === 'orphaned');
+}

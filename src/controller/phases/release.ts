@@ -7,6 +7,7 @@ import { keepsOld, servingOf } from '../../release/serving.ts';
 import { sourceOf, type ReleaseStep } from '../../release/state.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { progressOf } from '../progress.ts';
+import { isUpToDate } from './objects.ts';
 
 export function planRelease(input: PhaseInput): PhasePlan<ReleaseStep> {
   const step = isOnTrial(input) ? outcomeOf(input) : undefined;
@@ -23,7 +24,7 @@ function outcomeOf(input: PhaseInput): ReleaseStep | undefined {
   const serving = servingOf(input.desired);
   const changed = changedServices(input).map((service) => ({
     name: service.name,
-    ...(isUpToDate(service.name, input)
+    ...(isUpToDate(service.name, input.observed)
       ? progressOf(service, input)
       : { state: 'changing', problem: undefined }),
   }));
@@ -61,13 +62,5 @@ function canGoBack({ desired: { accepted }, observed }: PhaseInput): boolean {
         ({ service, state, template }) =>
           service === name && state === 'ready' && template === accepted?.templates[name],
       ),
-  );
-}
-
-/** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */
-function isUpToDate(service: string, { observed: { objects = [] } }: PhaseInput): boolean {
-  // An orphan is deleted only after the release is accepted.
-  return objects.every(
-    ({ part, state }) => part !== service || state === 'as-wanted' || state === 'orphaned',
   );
 }

@@ -51,7 +51,8 @@ export function unsettledSessions(service: Service, input: PhaseInput): Waiting[
   if (view.isTelling) return [{ part: service.name, reason: 'session handoff in progress' }];
   const ready = readyWithoutOwners(view);
   if (ready.length === 0) return [];
-  if (ready.every(isMute)) return [{ part: service.name, reason: MUTE }];
+  if (ready.every((one) => isMute(one) && isOfActive(one, input)))
+    return [{ part: service.name, reason: MUTE }];
   // Users may still be routed by a table from before handoff was enabled.
   const isPinned = view.stored !== undefined && view.active === undefined;
   return isPinned ? [] : [{ part: service.name, reason: 'no instance has users yet' }];
@@ -68,7 +69,12 @@ export function lacksHandoffProtocol(service: Service, input: PhaseInput): boole
   const ready = service.stateful?.handoff === true ? readyWithoutOwners(viewOf(service, input)) : [];
   const isLate = ({ startedAt }: InstanceObservation): boolean =>
     input.observed.now - startedAt > service.health.start;
-  return ready.length > 0 && ready.every(isMute) && ready.every(isLate);
+  return ready.length > 0 && ready.every((one) => isMute(one) && isLate(one) && isOfActive(one, input));
+}
+
+/** The instances from before `handoff` was turned on were never meant to answer. */
+function isOfActive({ service, template }: InstanceObservation, { desired }: PhaseInput): boolean {
+  return template === (desired.active ?? desired.latest).templates[service];
 }
 
 function isMute({ session }: InstanceObservation): boolean {

@@ -18,6 +18,7 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...(['database', 'router', 'ledger'] as const).flatMap((name) => ofComponent(name, status)),
     ...(status.database.members ?? []).flatMap((member) => ofMember(member, status.database)),
     ...ofComparison(status.database),
+    ...ofRefusedPods(status),
     ...ofMigrations(status),
     ...status.services.flatMap((service) => ofService(service, now)),
     ...(status.jobs ?? []).flatMap(ofJob),
@@ -47,15 +48,18 @@ function warning(part: string, reason = '', command = `logs ${part}`): Symptom[]
   return problem(isStanding(reason) ? 'standing' : 'warning', part, reason, { severity: 'warning', command });
 }
 
-/** The `Stalled` condition may repeat the problem of the database or of a migration, with advice added. */
+/** The `Stalled` condition may repeat the problem of the database, a refused pod or a migration, with advice added. */
 function withStall({ name, problem: stall }: AppStatus, found: readonly Symptom[]): Symptom[] {
-  const reason = stall?.replace(/^database: /, '') ?? '';
+  const without = (part: string): string =>
+    stall?.replace(`${part}: `, (prefix, at) => (at === 0 ? '' : prefix)) ?? '';
   const repeated = found.find(
-    (one) => ['database-down', 'migration'].includes(one.kind) && reason.startsWith(firstLine(one.reason)),
+    ({ kind, part, reason }) =>
+      ['database-down', 'refused-pod', 'migration'].includes(kind) &&
+      without(part).startsWith(firstLine(reason)),
   );
   return repeated === undefined || stall === undefined
     ? [...found, ...problem('release', name, stall, { command: 'status' })]
-    : found.map((one) => (one === repeated ? { ...one, reason } : one));
+    : found.map((one) => (one === repeated ? { ...one, reason: without(one.part) } : one));
 }
 
 const EFFECTS = {
@@ -112,6 +116,14 @@ function ofComparison({ comparison }: AppStatus['database']): Symptom[] {
   return reason === 'Failed' ? warning('database', message, 'database verify') : [];
 }
 
+function ofRefusedPods({ refusedPods = [], waiting }: AppStatus): Symptom[] {
+  return refusedPods.flatMap(({ part, reason }) =>
+    waiting.some((one) => one.part === part)
+      ? problem('refused-pod', part, reason, { command: 'status' })
+      : warning(part, reason, 'status'),
+  );
+}
+
 function ofMigrations({ migrations: { state, problem: reason, contract } }: AppStatus): Symptom[] {
   const command = 'migrate status';
   // In any other state, their problem is reported as what they wait for.
@@ -152,7 +164,7 @@ const OWN_CAUSE =
 function ofInstance(instance: InstanceStatus, { name, ready, wanted }: ServiceStatus): Symptom[] {
   const { id, state, address, problem: text } = instance;
   const severity = severityOf(instance);
-  if (severity === undefined) return state === 'starting' ? [] : warning(id, text);
+  if (severity === undefined) return state === 'starting' || state === 'stopping' ? [] : warning(id, text);
   const reason = text === undefined ? `it is ${state}` : `${state}: ${text}`;
   const about = { scope: name, hasOwnCause: OWN_CAUSE.test(firstLine(reason)) };
   // A worker has no address, and no user waits for its response.
@@ -169,8 +181,8 @@ function severityOf({
 }: InstanceStatus): Symptom['severity'] | undefined {
   if (state === 'ready') return undefined;
   if (failed) return 'failing';
-  // A pod that has stopped cleanly is dead for a moment too.
-  if (state === 'dead') return text === undefined ? 'warning' : 'failing';
+  // An instance that was told to stop is dead for a moment too, but has no problem.
+  if (state === 'dead') return text === undefined ? undefined : 'failing';
   return state === 'unready' || (state === 'starting' && failures > 0) ? 'warning' : undefined;
 }
 
@@ -183,7 +195,8 @@ function ofJob({ name, last, running }: JobStatus): Symptom[] {
 function ofWaits(status: AppStatus, found: readonly Symptom[]): Symptom[] {
   return status.waiting.flatMap(({ part, reason }) => {
     const isSaid = (one: Symptom): boolean =>
-      (one.part === part || one.kind === 'release') && one.reason.includes(reason);
+      (one.part === part || one.kind === 'release') &&
+      (one.kind === 'refused-pod' || one.reason.includes(reason));
     if (found.some(isSaid)) return [];
     // A client adds these two when it has only the last reported status.
     if (['controller', 'cluster'].includes(part) && status.services.every(({ name }) => name !== part))

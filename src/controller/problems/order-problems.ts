@@ -7,6 +7,7 @@ export const KINDS = [
   'router-down',
   'ledger-down',
   'service-down',
+  'refused-pod',
   'migration',
   'release',
   'divergence',
@@ -29,6 +30,7 @@ const EXPLAINS: Readonly<Partial<Record<Kind, Partial<Record<'anywhere' | 'withi
   'router-down': { within: ['wait'] },
   'ledger-down': { anywhere: ['service-down', 'instance'], within: ['wait'] },
   'service-down': { within: ['service-down', 'instance', 'wait'] },
+  'refused-pod': { anywhere: ['wait'] },
   migration: { anywhere: ['wait'] },
   instance: { within: ['wait'] },
 };

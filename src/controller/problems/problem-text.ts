@@ -1,9 +1,10 @@
 /** Formats problems as text, with long output folded. Pure. */
 import { counted, firstLine } from '../../base/format.ts';
+import type { InstanceStatus } from '../../platform/status.ts';
 import type { Problem, Symptom } from './order-problems.ts';
 
 /** How many lines the first problem keeps, and how many any other text does. */
-const LINES = { first: 20, other: 3 } as const;
+const LINES = { first: 24, other: 3 } as const;
 
 /** Keeps the first lines, the last one, where many programs print their error, and every line that recommends a command. */
 export function folded(text: string, most: number = LINES.other): string {
@@ -36,4 +37,9 @@ export function problemText(problem: Problem, index: number, mostSymptoms = Infi
   ]
     .map((line, at) => `${at === 0 ? '  ' : '    '}${line}`)
     .join('\n');
+}
+
+/** Returns the state to show. An instance that has ended without a problem was told to stop. */
+export function instanceState({ state, problem }: InstanceStatus): string {
+  return state === 'dead' && problem === undefined ? 'stopped' : state;
 }

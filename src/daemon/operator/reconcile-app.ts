@@ -141,8 +141,9 @@ function untilNextPoll(
   return Math.min(nextSample, hasCanary ? SAMPLE_MS : Infinity, sessions.of(key).pause ?? Infinity);
 }
 
-/** No watch event announces that a manual run has waited long enough, or that a run takes too long to start. */
+/** No watch event announces that a manual run has waited long enough, that a run takes too long to start, or that a refusal lasts. */
 function untilJobsStart({ status }: ReconcileResult): number {
+  if (status?.refusedPods !== undefined) return UNREADY_INTERVAL;
   return status?.jobs?.some(({ state }) => state === 'starting') === true ? LEAVING_INTERVAL : Infinity;
 }
 

@@ -3,6 +3,7 @@ import { Fragment, type ComponentChildren, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { BackupStatus } from '../../backup/report.ts';
 import { duration } from '../../base/format.ts';
+import { instanceState } from '../../controller/problems/problem-text.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import type { Snapshot } from '../view.ts';
 import { Shape, State, toneOf, wordOf } from './parts.tsx';
@@ -135,7 +136,8 @@ function Service({ service, propose }: { service: ServiceStatus; propose: ViewPr
 }
 
 function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: boolean }): VNode {
-  const { id, state, address, node } = instance;
+  const { id, address, node } = instance;
+  const state = instanceState(instance);
   const isReady = state === 'ready';
   return (
     <li title={[id, address, node].filter(Boolean).join(' · ')} data-instance={id} data-state={state}>

@@ -3,6 +3,7 @@
  * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins). They are
  * cached until they expire or the API server rejects them.
  */
+import { excerpt } from '../../base/excerpt.ts';
 import { execFile } from 'node:child_process';
 import * as z from 'zod';
 import { defined } from '../../base/defined.ts';
@@ -74,7 +75,7 @@ function run(exec: ExecEntry, env: Environment, cluster: ExecCluster): Promise<s
         reject(new UserError(`The kubeconfig's plugin ${command} is not installed.${hint}`));
       } else {
         // The error itself is not used, because it contains the arguments, which can be secret.
-        const why = error.killed === true ? 'it took too long' : stderr.trim().slice(-1_000);
+        const why = error.killed === true ? 'it took too long' : excerpt(stderr);
         reject(new OperationError(`The kubeconfig's plugin ${command} gave no credentials: ${why}`));
       }
     });

@@ -4,13 +4,26 @@ import type { App } from '../../app/model.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type OwnerReference } from '../../kube/kube-object.ts';
+import {
+  RESOURCE_TYPES,
+  type ObjectRef,
+  type KubeObject,
+  type OwnerReference,
+} from '../../kube/kube-object.ts';
 import { fetchFromPod } from '../../kube/pod-http.ts';
 import { loadJob, loadSecret, type LoadJobInput } from '../../platform/kubernetes/objects/load-job.ts';
 import { ownerOf } from '../../platform/kubernetes/objects/manifest.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject, ContainerSpec, Deployment, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type {
+  AppObject,
+  ContainerSpec,
+  Deployment,
+  Job,
+  Pod,
+} from '../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
+import { refusalOf } from '../../platform/kubernetes/observe/pod-refusal.ts';
+import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 
 export interface LoadPodInput {
   readonly client: KubeClient;
@@ -98,7 +111,7 @@ async function running(
   while (!limit.aborted && !start.failed) {
     const [pod] = (await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items;
     if (pod?.status?.containerStatuses?.[0]?.state?.running !== undefined) return pod;
-    if (pod !== undefined) start = startOf(pod, start);
+    start = pod === undefined ? await withoutPod(client, { namespace, name }, start) : startOf(pod, start);
     await sleep(POLL_INTERVAL, limit);
   }
   signal.throwIfAborted();
@@ -108,6 +121,12 @@ async function running(
 interface Start {
   readonly problem: string;
   readonly failed: boolean;
+}
+
+async function withoutPod(client: KubeClient, ref: ObjectRef, before: Start): Promise<Start> {
+  const job = await client.get<Job>(RESOURCE_TYPES.Job, ref);
+  const problem = job && refusalOf(await readRefusal(client, job, []));
+  return problem === undefined ? before : { problem, failed: true };
 }
 
 function startOf(pod: Pod, before: Start): Start {

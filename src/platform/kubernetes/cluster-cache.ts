@@ -11,6 +11,7 @@ import { ClusterView, OWNED_KINDS, type ResourceKind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';
 import { nodeSummary } from './observe/placement.ts';
+import { FAILED_CREATE } from './observe/pod-refusal.ts';
 import { withPackedTable } from './packed-table.ts';
 
 const LABELLED_KINDS = [...OWNED_KINDS, 'Pod', 'PersistentVolumeClaim'] as const;
@@ -35,6 +36,7 @@ export class ClusterCache {
         ...(type.namespaced ? { namespace } : {}),
         ...(labelled ? { labelSelector: APP_LABEL } : {}),
         ...(APPLIED_KINDS.has(kind) ? { appliedBy: client.manager } : {}),
+        ...(kind === 'Event' ? { fieldSelector: FAILED_CREATE } : {}),
         ...(kind === 'ConfigMap' ? { compact: withPackedTable } : {}),
       };
       return [kind, new Informer(client, { type, ...selector, random, onError })];
@@ -43,6 +45,7 @@ export class ClusterCache {
     this.#informers = new Map([
       ['HTTPRoute', this.#httpRoutes],
       informer('App', false),
+      informer('Event', false),
       informer('Node', false),
       informer('StorageClass', false),
       ...LABELLED_KINDS.map((kind) => informer(kind, true)),
@@ -53,7 +56,8 @@ export class ClusterCache {
   async start(signal: AbortSignal): Promise<void> {
     const required = [...this.#informers.values()].filter((informer) => informer !== this.#httpRoutes);
     for (const informer of required) void informer.start(signal);
-    await Promise.all(required.map((informer) => informer.synced));
+    // Events only explain problems, so nothing waits for them.
+    await Promise.all(required.filter((one) => one !== this.#of('Event')).map((informer) => informer.synced));
     await this.#httpRoutes.startIfNeeded(this.#of('App'), signal);
   }
 

@@ -42,6 +42,7 @@ import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
+import { refusedPods } from './refused-pods.ts';
 import { type ConnectRouters, tokenSecret } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
@@ -190,8 +191,10 @@ export class ClusterPlatform {
     const problem = this.#hold;
     const held =
       problem === undefined ? {} : ({ state: 'held', set: desired.migrationSet ?? '', problem } as const);
+    const refused = refusedPods(view, object, now());
     return {
       ...observed,
+      ...(refused.length > 0 && { refusedPods: refused }),
       migrations: { ...observed.migrations, ...held },
       database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(desired.app) },
     };

@@ -46,6 +46,18 @@ export class ClusterView {
     this.#objects = new Map([...objects].map(([kind, list]) => [kind, byKey(list)]));
   }
 
+  /** Returns a snapshot in which these objects replace those of the same name. */
+  with(changed: readonly KubeObject[]): ClusterView {
+    if (changed.length === 0) return this;
+    const objects = new Map(this.#objects);
+    for (const [kind, some] of Map.groupBy(changed, (object) => object.kind as ResourceKind))
+      objects.set(
+        kind,
+        new Map([...(objects.get(kind) ?? []), ...some.map((one) => [keyOf(one.metadata), one] as const)]),
+      );
+    return new ClusterView(objects);
+  }
+
   /** Returns an application's objects of one kind. */
   of<T extends KubeObject>(kind: ResourceKind, { namespace, name }: AppRef): T[] {
     return this.all<T>(kind).filter(

@@ -28,6 +28,7 @@ import { desiredObject, type ClusterResolvedApp } from './objects/resolved-app.t
 import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
+import { withGeneration } from './refused-pods.ts';
 import { scaleAnnotations } from './state/overrides.ts';
 
 export interface ClusterWritesInput {
@@ -162,7 +163,8 @@ export class ClusterWrites {
       files === undefined
         ? byCommand
         : migrationJob({ ...about, files, images: imagesOf(about.app, images), ...what });
-    if (job !== undefined && this.#live(job) === undefined) await client.create(job);
+    if (job !== undefined && this.#live(job) === undefined)
+      await client.create(withGeneration(job, this.#input.object));
   }
 
   async #publish({ table, reason }: PublishTableStep): Promise<void> {

@@ -19,6 +19,7 @@ import {
 import type { DesiredObject, Manifest } from './objects/manifest.ts';
 import { appliedHash, withHashAnnotation, type ClusterResolvedApp } from './objects/resolved-app.ts';
 import { routingStructure } from './objects/routing-structure.ts';
+import { FailedOutput } from './observe/failed-output.ts';
 import { driftOf } from './observe/drift.ts';
 
 /** Enough for the desired, active and last known good specs, and the one before. */
@@ -110,6 +111,7 @@ interface Compared {
 }
 
 export class ReconcileCache {
+  readonly output = new FailedOutput();
   readonly #mostSpecs: number;
   /** Parsed specs by their JSON, least recently used first. */
   readonly #apps = new Map<string, App>();

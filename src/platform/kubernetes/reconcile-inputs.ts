@@ -26,7 +26,7 @@ import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/container-settings.ts';
 import type { AppObject, ConfigMap, Deployment, Pod, Secret } from './observe/kinds.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
-import { podRetries } from './refused-pods.ts';
+import { jobReplacements, podRetries, refusedWorkloads } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import type { Upkeep } from '../step.ts';
@@ -74,7 +74,9 @@ export async function reconcileInputs(
   const computed = context.computed.of(key);
   const desired = desiredAppOf(object, computed);
   const app = desired instanceof UserError ? undefined : desired;
-  const view = cache.view();
+  const cached = cache.view();
+  const failed = await computed.output.completed(client, cached.of<Pod>('Pod', { namespace, name }));
+  const view = cached.with([...failed, ...refusedWorkloads(cached, { namespace, name })]);
   const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
   const store = new ConfigMapStateStore({
     client,
@@ -125,6 +127,7 @@ export async function reconcileInputs(
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
     ...backupNoteSteps({ ...known, app: current, accepted }),
     ...retries.steps,
+    ...jobReplacements(view.of('Job', known), view.of('Pod', known), object, known.now),
   ];
   return {
     platform,

@@ -12,6 +12,8 @@ import type { Target } from '../../app-client.ts';
 import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';
+import { tryApply } from './apply-app.ts';
+import { asDeployed } from './as-deployed.ts';
 import { pullSecretName, withImages, withMigrationsImage } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
@@ -60,6 +62,8 @@ interface Inputs {
   readonly migrations: MigrationContents | undefined;
   readonly mayCopyLogin: boolean;
   readonly mayPublish: boolean;
+  /** Overrides fields that other managers have set in the App. */
+  readonly force: boolean;
 }
 
 /** The references that pods use. A step adds those that were missing. */
@@ -129,6 +133,8 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const architecture = platform.replace('linux/', '');
   const { controller, own } = await planOwn(inputs, destination);
   const isKept = controller.action === 'keep';
+  const ofNamespace = await namespaceSteps(cluster);
+  await tryUnbuilt(inputs, destination.live, controller, ofNamespace);
   const services = await serviceImages(file, platform);
   const ofMigrations = migrations && migrationsImage(file.app.name, migrations, platform, target.env);
   const images = [...services, ...(ofMigrations ? [ofMigrations] : []), ...own];
@@ -161,7 +167,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
     steps: [
       ...(await imageSteps(missing, destination, references, target)),
       ...(installsController ? await namespaceSteps({ client, namespace: CONTROLLER.namespace }) : []),
-      ...(await namespaceSteps(cluster)),
+      ...ofNamespace,
       ...pulls.steps,
       ...(isKept ? [] : [controllerStep(inputs, controller, forController, architecture)]),
     ],
@@ -173,6 +179,22 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
       return ofMigrations ? withMigrationsImage(built, references.get(ofMigrations)) : built;
     },
   };
+}
+
+/** Finds missing permissions, invalid values and conflicting fields before any build. The images stay as they are deployed. */
+async function tryUnbuilt(
+  { cluster, file, force }: Inputs,
+  live: unknown,
+  controller: ControllerPlan,
+  ofNamespace: readonly Step[],
+): Promise<void> {
+  // A controller that is about to be installed brings the schema that the App must fit.
+  if (controller.action !== 'keep' || ofNamespace.length > 0) return;
+  const { ref, spec } = await bundleOf(await asDeployed(file, live), cluster.namespace);
+  await tryApply(cluster.client, { ref, spec, force }).catch((error: unknown) => {
+    // A policy may object only to the placeholder of an image.
+    if (!/webhook|AdmissionPolicy/.test(messageOf(error))) throw error;
+  });
 }
 
 async function findImages(store: ImageStore, images: readonly DesiredImage[]): Promise<References> {

@@ -7,7 +7,9 @@ import { isScaledByLoad } from '../../../platform/kubernetes/objects/service-obj
 import { INSTALL_METRICS_SERVER } from '../../../platform/kubernetes/observe/observe-scaling.ts';
 import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Finding } from '../../finding.ts';
+import { findApp } from '../app-access.ts';
 import { listPods } from '../app-pods.ts';
+import { statusOfApp } from '../app-status.ts';
 import type { CheckInput } from './check.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
@@ -55,6 +57,15 @@ export async function checkPermissions({ client, namespace }: CheckInput): Promi
 export async function checkPods({ client, namespace, app }: CheckInput): Promise<Finding | undefined> {
   if (app === undefined) return undefined;
   const items = await listPods(client, { namespace, name: app.name });
+  const live = await findApp(client, { namespace, name: app.name }).catch(() => undefined);
+  const refused = (live && statusOfApp(live).refusedPods)?.map(({ part, reason }) => `${part}: ${reason}`);
+  if (refused !== undefined)
+    return {
+      check: 'pods',
+      ok: false,
+      found: refused.join('\n'),
+      remedy: 'deploy a corrected file, or change the policy',
+    };
   if (items.length === 0) return undefined;
   const problems = items.flatMap((pod) => {
     const problem = podProblem(pod, new Set());

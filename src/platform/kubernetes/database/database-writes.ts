@@ -13,6 +13,7 @@ import type { AppObject, PersistentVolumeClaim, Pod, StatefulSet } from '../obse
 import { leaseOf, leaseUpdate } from '../observe/observe-members.ts';
 import { neededPreflightJobs } from '../observe/observe-preflight.ts';
 import { refreshAnnotations, settingsChange } from '../observe/observe-settings.ts';
+import { withGeneration } from '../refused-pods.ts';
 import { claimChanges } from '../volumes/claim-changes.ts';
 import { storageIn } from '../volumes/volume-problems.ts';
 
@@ -75,7 +76,8 @@ export class DatabaseWrites {
     const { view, object, client } = this.#input;
     const jobs = neededPreflightJobs({ view, ...this.#ref, desired, active }, ownerOf(object));
     const job = jobs.find(({ metadata }) => metadata.name === name);
-    if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
+    if (job !== undefined && view.get('Job', job.metadata) === undefined)
+      await client.create(withGeneration(job, object));
   }
 
   async #changeLease(change: LeaseChange): Promise<void> {

@@ -9,13 +9,14 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import {
   conditionOf,
   isConditionTrue,
+  isFinished,
   isOnUnreachableNode,
   time,
   type Job,
   type Pod,
 } from '../observe/kinds.ts';
-import { isFinished } from '../observe/observe-migrations.ts';
 import { podProblem } from '../observe/pod-problem.ts';
+import { refusalOf } from '../observe/pod-refusal.ts';
 import { cronJobName, MANUAL_ANNOTATION, REVISION_ANNOTATION, type CronJob } from './cron-jobs.ts';
 
 /** The label that links a pod to its Job. */
@@ -97,16 +98,17 @@ export function runOf(job: Job, context: RunContext): JobRun {
   return {
     ...run,
     isPending,
-    ...defined({ problem: isPending ? startProblem(run, pod, context.now) : undefined }),
+    ...defined({ problem: isPending ? startProblem(job, pod, context.now) : undefined }),
   };
 }
 
-/** An exceeded quota or a missing volume only shows in Kubernetes' Events. */
-function startProblem({ id, startedAt }: JobRun, pod: Pod | undefined, now: number): string | undefined {
+/** A missing volume only shows in Kubernetes' Events. */
+function startProblem(job: Job, pod: Pod | undefined, now: number): string | undefined {
+  const { id, startedAt } = identityOf(job);
   const overdue = `see: kubectl describe ${pod === undefined ? `job ${id}` : `pod ${pod.metadata.name}`}`;
   const why =
     (pod && podProblem(pod, new Set())?.text) ?? (now - startedAt > STARTS_WITHIN ? overdue : undefined);
-  return why && `it cannot start (${why})`;
+  return refusalOf(job) ?? (why && `it cannot start (${why})`);
 }
 
 /** Returns undefined while the Job has not finished. */

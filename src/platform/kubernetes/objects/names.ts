@@ -24,6 +24,8 @@ export const ANNOTATIONS = {
   phase: 'holdfast.dev/phase',
   /** On a contract Job: its file names as JSON, if they were known. The pod that reported them may be deleted. */
   contracts: 'holdfast.dev/contracts',
+  /** On a migration or preflight Job: the App's generation when the Job was created. */
+  generation: 'holdfast.dev/generation',
   /** On every object: a digest of the last applied manifest, which reveals a removed field. */
   applied: 'holdfast.dev/applied',
   /** On a Deployment: its pod template as JSON, which is reused until the service itself changes. */

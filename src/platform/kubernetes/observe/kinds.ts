@@ -186,3 +186,8 @@ export function unreachableNodes(nodes: readonly Node[]): ReadonlySet<string> {
     nodes.filter((node) => conditionOf(node, 'Ready')?.status !== 'True').map((n) => n.metadata.name),
   );
 }
+
+/** Returns whether a Job has completed or failed. */
+export function isFinished(job: Job): boolean {
+  return isConditionTrue(job, 'Complete') || isConditionTrue(job, 'Failed');
+}

@@ -62,7 +62,7 @@ import {
   singleWaitsForZones,
 } from './observe-members.ts';
 import { observeRedundancy } from './observe-redundancy.ts';
-import { observeRollout, withProgressDeadline } from './observe-rollout.ts';
+import { observeRollout, withProgressDeadline, withRefusedPods } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
 import { observePreflight } from './observe-preflight.ts';
@@ -73,6 +73,7 @@ import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { podProblem } from './pod-problem.ts';
+import { refusalOf } from './pod-refusal.ts';
 import { sideBySide, sideOf } from '../../../release/serving.ts';
 
 export interface ApplicationInput extends AppRef {
@@ -193,10 +194,12 @@ function rolloutOf(
       : own.map((instance) => defined({ ...instance, waitsForCluster: undefined }) as InstanceObservation);
   const rollout = observeRollout(workload, waiting, now, database);
   if (rollout.state === 'complete') return rollout;
-  const pods = view
-    .of<Pod>('Pod', { namespace, name })
-    .filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
-  return { ...rollout, ...defined({ problem: missing ?? heldVolume(pods, view) }) };
+  const all = view.of<Pod>('Pod', { namespace, name });
+  const pods = all.filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
+  return {
+    ...withRefusedPods(rollout, live, all, now),
+    ...defined({ problem: missing ?? refusalOf(live) ?? heldVolume(pods, view) }),
+  };
 }
 
 /** Returns the name and the instances of the workload that has the service's active version. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job, Pod } from './kinds.ts';
-import { isFinished, observeMigrations, startProblem } from './observe-migrations.ts';
+import { isFinished } from './kinds.ts';
+import { observeMigrations, startProblem } from './observe-migrations.ts';
 
 const SET = 'set1';
 
@@ -195,7 +196,7 @@ test('a Job counts as unable to start when its youngest pod says why, or after f
   assert.equal(startProblem(job(SET, 'Complete'), { pods: [noNode], now: 0 }), undefined);
 });
 
-test('a running command is reported with the way to stop it, also while a corrected one waits for it', () => {
+test('a running command is reported with the way to stop it once it is late, or a corrected one waits for it', () => {
   const base = pod(undefined, '2026-01-01T00:00:00Z');
   const state = { running: { startedAt: '2026-01-01T00:00:05Z' } };
   const running = {
@@ -203,6 +204,7 @@ test('a running command is reported with the way to stop it, also while a correc
     spec: { containers: [{ name: 'migrate', command: ['/bin/sh', '-c', 'knex migrate:latest'] }] },
     status: { containerStatuses: [{ name: 'migrate', ready: true, restartCount: 0, state }] },
   } as unknown as Pod;
+  assert.doesNotMatch(seen([job(SET)], [running]).progress ?? 'hangs', /hangs/);
   for (const set of [SET, 'corrected']) {
     const found = observeMigrations({
       set,
@@ -210,7 +212,7 @@ test('a running command is reported with the way to stop it, also while a correc
       files: 0,
       jobs: [job(SET)],
       pods: [running],
-      now: 0,
+      now: set === SET ? Date.parse('2026-01-01T00:06:00Z') : 0,
     });
     assert.match(found.progress ?? '', /since 2026-01-01T00:00:05Z.*kubectl delete job shop-migrate-set1/);
   }

@@ -2,10 +2,15 @@
 import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
-import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
+import {
+  MAY_HANG_AFTER_MS,
+  type ContractObservation,
+  type MigrationsObservation,
+} from '../../observation.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
-import { conditionOf, isConditionTrue, time, type Job, type Pod } from './kinds.ts';
+import { conditionOf, isConditionTrue, isFinished, time, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
+import { refusalOf } from './pod-refusal.ts';
 
 export interface MigrationsInput {
   /** The hash of the desired set, or undefined without migrations. */
@@ -81,37 +86,39 @@ function observeWork(
  * Describes a running `migrations.run` command. It gives the start time, because the elapsed time would change the
  * status at every reconciliation.
  */
-function commandProgress(job: Job, { pods }: MigrationsInput): string | undefined {
+function commandProgress(job: Job, { pods, now, set }: MigrationsInput): string | undefined {
   const [pod] = newestFirst(podsOf(job, pods));
   const since = valueAt(pod, 'status', 'containerStatuses', '0', 'state', 'running', 'startedAt');
   if (typeof since !== 'string' || valueAt(pod, 'spec', 'containers', '0', 'command', '0') !== '/bin/sh')
     return undefined;
   const { name, namespace = '' } = job.metadata;
-  return (
-    `the command has been running since ${since}; its output: holdfast logs migrations. If it hangs, deploy a corrected one ` +
-    `or set migrations.timeout, and then stop it: kubectl delete job ${name} --namespace ${namespace}`
-  );
+  const running = `the command has been running since ${since}; its output: holdfast logs migrations`;
+  if (setOf(job) === set && now - Date.parse(since) < MAY_HANG_AFTER_MS) return running;
+  return `${running}. If it hangs, deploy a corrected one or set migrations.timeout, and then stop it: kubectl delete job ${name} --namespace ${namespace}`;
 }
 
 /**
  * Explains why a Job does not start, and what to do. Returns undefined for a Job that has started or finished.
- * Kubernetes never fails a Job whose pod has no image or node or cannot be created, and such a Job would block every
- * later set forever.
+ * Kubernetes never fails a Job whose pod has no image or node or cannot be created.
  */
 export function startProblem(
   job: Job,
   { pods, now }: Pick<MigrationsInput, 'pods' | 'now'>,
 ): string | undefined {
   const [pod] = newestFirst(podsOf(job, pods));
-  if (isFinished(job) || (pod !== undefined && hasStarted(pod))) return undefined;
-  const why = (pod && podProblem(pod, new Set())?.text) ?? overdue(pod ?? job, now);
+  const why = refusalOf(job) ?? (isFinished(job) ? undefined : pendingProblem(job, pod, now));
   return (
     why &&
-    `can't start (${why}). Remove the cause; if the Job itself is wrong, replace it: holdfast migrate run`
+    `can't start (${why}). Remove the cause, or deploy a corrected file. To start a new Job: holdfast migrate run`
   );
 }
 
-/** An exceeded quota or a missing volume only shows in the Events of the Job or pod. */
+function pendingProblem(job: Job, pod: Pod | undefined, now: number): string | undefined {
+  if (pod === undefined) return overdue(job, now);
+  return hasStarted(pod) ? undefined : (podProblem(pod, new Set())?.text ?? overdue(pod, now));
+}
+
+/** A missing volume only shows in the Events of the pod. */
 function overdue({ kind, metadata }: Job | Pod, now: number): string | undefined {
   const age = now - (time(metadata.creationTimestamp) ?? now);
   return age > STARTS_WITHIN ? `see: kubectl describe ${kind.toLowerCase()} ${metadata.name}` : undefined;
@@ -166,11 +173,6 @@ function podsOf(job: Job, pods: readonly Pod[]): Pod[] {
 
 function isContract({ metadata }: Job): boolean {
   return metadata.annotations?.[ANNOTATIONS.phase] === 'contract';
-}
-
-/** Returns whether a Job has completed or failed. */
-export function isFinished(job: Job): boolean {
-  return isConditionTrue(job, 'Complete') || isConditionTrue(job, 'Failed');
 }
 
 function setOf(job: Job): string | undefined {

@@ -8,9 +8,15 @@ import { effectiveObjects, type ClusterResolvedApp } from '../objects/resolved-a
 import type { ReconcileCache } from '../reconcile-cache.ts';
 import { claimChanges } from '../volumes/claim-changes.ts';
 import { storageIn } from '../volumes/volume-problems.ts';
-import { conditionOf, isOnUnreachableNode, unreachableNodes, type Node, type Pod } from './kinds.ts';
+import {
+  conditionOf,
+  isFinished,
+  isOnUnreachableNode,
+  unreachableNodes,
+  type Node,
+  type Pod,
+} from './kinds.ts';
 import { leaseUpdate, memberToRestart, verdictOf } from './observe-members.ts';
-import { isFinished } from './observe-migrations.ts';
 import { neededPreflightJobs, observePreflight } from './observe-preflight.ts';
 import { refreshAnnotations, settingsChange } from './observe-settings.ts';
 

@@ -3,7 +3,8 @@ import type { InstanceObservation, RolloutObservation } from '../../observation.
 import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../time-with-database.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { RELEASE_MARGIN } from '../objects/service-objects.ts';
-import { conditionOf, time, type Deployment } from './kinds.ts';
+import { conditionOf, time, type Deployment, type Pod } from './kinds.ts';
+import { isRefusedForGood } from './pod-refusal.ts';
 
 /** How long a release may wait for nodes and images after its progress deadline, in ms. */
 const SCHEDULING_ALLOWANCE_MS = 600_000;
@@ -57,6 +58,17 @@ export function withProgressDeadline(
     spec: { ...set.spec, progressDeadlineSeconds },
     status: { ...set.status, conditions: [exceeded] },
   };
+}
+
+/** A StatefulSet whose pod is refused has no instance that could miss the deadline. */
+export function withRefusedPods(
+  rollout: RolloutObservation,
+  workload: Deployment | undefined,
+  pods: readonly Pod[],
+  now: number,
+): RolloutObservation {
+  const isStuck = workload?.kind === 'StatefulSet' && isRefusedForGood(workload, pods, now);
+  return isStuck ? { ...rollout, state: 'stuck' } : rollout;
 }
 
 /**

@@ -41,3 +41,17 @@ test("the refusal of an image's user names the keys that resolve it", () => {
     /user "www-data" is root; set the service's `user` to a number/,
   );
 });
+
+test('a pod that SIGTERM ends after its deletion has no problem', () => {
+  const state = { terminated: { exitCode: 143 } };
+  const status = {
+    phase: 'Failed',
+    containerStatuses: [{ name: 'web', ready: false, restartCount: 1, state }],
+  };
+  const problem = (metadata: object): boolean | undefined =>
+    podProblem(
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', ...metadata }, spec: {}, status },
+      new Set(),
+    )?.failed;
+  assert.deepEqual([problem({}), problem({ deletionTimestamp: '2026-01-01T00:00:00Z' })], [true, undefined]);
+});

@@ -30,6 +30,8 @@ export interface PodProblem {
 export function podProblem(pod: Pod, silent: ReadonlySet<string>): PodProblem | undefined {
   const node = pod.spec.nodeName;
   if (node !== undefined && silent.has(node)) return { text: `node ${node} does not answer`, failed: false };
+  // A deleted pod ends as `Failed` if its program does not handle SIGTERM.
+  if (pod.metadata.deletionTimestamp !== undefined && pod.status?.reason === undefined) return undefined;
   const { phase, reason, message } = pod.status ?? {};
   if (phase === 'Failed') return { text: join(reason ?? 'the pod has failed', message), failed: true };
   return unscheduled(pod) ?? containerProblem(pod);

@@ -5,6 +5,7 @@ import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { excerpt } from '../../../base/excerpt.ts';
 import { duration } from '../../../base/format.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { takeDonorLock } from '../../../database/galera/donor-lock.ts';
@@ -12,6 +13,7 @@ import { engineRefusal } from '../../../database/tables/table-safety.ts';
 import { requireNoHold } from '../../../migration/run/restore-hold.ts';
 import { withMigrationLocks } from '../../../migration/locks/with-migration-locks.ts';
 import type { ReportProgress } from '../../../migration/progress.ts';
+import { MAY_HANG_AFTER_MS } from '../../observation.ts';
 import type { MachineContext } from '../instances/environment.ts';
 import { lastText, sizeOf } from '../processes/log-file.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -85,8 +87,8 @@ export interface MigrationCommandContext {
 /** How long the command may take to exit after SIGTERM, in ms. */
 const STOP_TIMEOUT_MS = 10_000;
 const POLL = 20;
-/** The amount of output that an error message shows, in bytes. */
-const SHOWN_OUTPUT_BYTES = 1_500;
+/** The amount of output that is read for an error message, and for a progress report, in bytes. */
+const READ_BYTES = { error: 1_048_576, progress: 1_500 } as const;
 /** The interval between progress reports, in ms. */
 const REPORT_INTERVAL = 1_000;
 /** The longest last line in a progress report, in characters. */
@@ -136,10 +138,10 @@ export async function runMigrationCommand(
   signal.throwIfAborted();
   await table.forget(MIGRATIONS);
   if (text === 'exit code 0') return command.isCompared ? sleep(NOTICE_MS, signal) : undefined;
-  const said = await outputSince(output, before);
+  const said = await outputSince(output, before, READ_BYTES.error);
   const lines = [
     `${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}`,
-    said,
+    excerpt(said),
     engineRefusal(said),
   ];
   throw new UserError(lines.filter((line) => line !== undefined).join('\n'));
@@ -181,15 +183,16 @@ function describeRunning(pid: number, elapsed: number, output: string): string {
       .at(-1)
       ?.slice(0, LINE_LENGTH) ?? '';
   const said = line === '' ? 'no output yet' : `last output: ${JSON.stringify(line)}`;
-  return (
-    `the command has been running for ${duration(elapsed)} (pid ${pid}), ${said}. ` +
-    `If it hangs, stop it with kill -TERM -${pid}, or set migrations.timeout`
-  );
+  const advice =
+    elapsed < MAY_HANG_AFTER_MS
+      ? ''
+      : `. If it hangs, stop it with kill -TERM -${pid}, or set migrations.timeout`;
+  return `the command has been running for ${duration(elapsed)} (pid ${pid}), ${said}${advice}`;
 }
 
 /** Returns the end of the output after byte `before`. A log that is now shorter has been rotated. */
-async function outputSince(log: string, before: number): Promise<string> {
+async function outputSince(log: string, before: number, most: number = READ_BYTES.progress): Promise<string> {
   const size = await sizeOf(log);
   if (size === 0) return '';
-  return (await lastText(log, Math.min(SHOWN_OUTPUT_BYTES, size < before ? size : size - before))).trim();
+  return (await lastText(log, Math.min(most, size < before ? size : size - before))).trim();
 }

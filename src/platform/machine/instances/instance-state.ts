@@ -40,7 +40,9 @@ function problemOf(
   health: HealthReport | undefined,
 ): string | undefined {
   if (state === 'ready') return undefined;
-  if (state === 'dead') return record.exit;
+  // How an instance ends after a planned stop is no problem.
+  if (state === 'dead')
+    return record.stoppingSince !== undefined && record.failed !== true ? undefined : record.exit;
   if (state === 'stopping') return record.stopReason;
   const before = record.lastExit === undefined ? undefined : `restarted after: ${record.lastExit}`;
   return health?.problem ?? before;

@@ -11,6 +11,7 @@ import { findMarked } from '../../../base/process-identity.ts';
 import { listenedOn } from '../../../base/process-sockets.ts';
 import { choosePort } from '../ports/ports.ts';
 import { releasePorts, reservePort } from '../ports/reservations.ts';
+import { sizeOf } from '../processes/log-file.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
@@ -93,11 +94,13 @@ export class MachineInstances {
       ...defined({ isTcp, stopSignal }),
     };
     const setting = instanceSetting(active, record, this.#place);
-    await this.#table.start(record, {
-      ...shellCommand(run, stopSignal),
-      ...setting,
-      output: logFile(state.logs, id),
-    });
+    const [output, last] = [logFile(state.logs, id), this.#table.get(id)];
+    const outputFrom =
+      (last !== undefined && last.failures > 0 ? last.outputFrom : undefined) ?? (await sizeOf(output));
+    await this.#table.start(
+      { ...record, outputFrom },
+      { ...shellCommand(run, stopSignal), ...setting, output },
+    );
   }
 
   async retire(id: string, leaveBy: number): Promise<void> {

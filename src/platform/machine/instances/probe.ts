@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { excerpt } from '../../../base/excerpt.ts';
 import { errorCode, messageOf } from '../../../base/errors.ts';
 import type { Health } from '../../../app/model.ts';
 import { sendRequest } from '../../../base/http-request.ts';
@@ -49,8 +50,8 @@ export interface ProcessSetting {
   readonly cwd: string;
 }
 
-/** This many characters at the end of a command's output are kept. */
-const OUTPUT_LENGTH = 2_000;
+/** This many characters of a command's output are read. */
+const OUTPUT_LENGTH = 1_000_000;
 
 /**
  * Returns undefined if the command exits with 0.
@@ -85,12 +86,12 @@ function collectOutput(child: ChildProcess, onFailure: ((output: string) => void
   for (const stream of streams)
     stream
       ?.setEncoding('utf8')
-      .on('data', (text: string) => (output = (output + text).slice(-OUTPUT_LENGTH)));
+      .on('data', (text: string) => (output += text.slice(0, Math.max(0, OUTPUT_LENGTH - output.length))));
   // A process that the command leaves behind would keep the pipes open.
   child.once('exit', () =>
     setTimeout(() => streams.map((stream) => stream?.destroy()), PROBE_TIMEOUT).unref(),
   );
   child.once('close', (code) => {
-    if (code !== 0 && output.trim() !== '') onFailure?.(output.trim());
+    if (code !== 0 && output.trim() !== '') onFailure?.(excerpt(output));
   });
 }

@@ -55,6 +55,8 @@ const recordSchema = z.object({
   stopWithin: z.number().optional(),
   /** A Galera server's ports for group communication and for incremental state transfer (IST). */
   groupPorts: z.array(z.number()).optional(),
+  /** Where the output of this run begins in its log, or that of the first run that failed in a row, in bytes. */
+  outputFrom: z.number().optional(),
   startedAt: z.number(),
   readyAt: z.number().optional(),
   leavingSince: z.number().optional(),

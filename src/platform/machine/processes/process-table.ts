@@ -46,6 +46,8 @@ export type NewRecord = Pick<ProcessRecord, 'id' | 'host' | 'port'> &
       | 'namedPorts'
       | 'isTcp'
       | 'stopSignal'
+      | 'stopWithin'
+      | 'outputFrom'
     >
   >;
 

@@ -1,0 +1,13 @@
+/** Asks why a Job has no pod. */
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { unlessForbidden } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { Job, Pod } from './observe/kinds.ts';
+import { FAILED_CREATE, withRefusal, type RefusalEvent } from './observe/pod-refusal.ts';
+
+/** See `withRefusal`. */
+export async function readRefusal(client: KubeClient, job: Job, pods: readonly Pod[]): Promise<Job> {
+  const query = { namespace: job.metadata.namespace, fieldSelector: FAILED_CREATE };
+  const events = await client.list<RefusalEvent>(RESOURCE_TYPES.Event, query).catch(unlessForbidden);
+  return withRefusal(job, events?.items ?? [], pods);
+}
