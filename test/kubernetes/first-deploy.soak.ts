@@ -4,6 +4,7 @@ import { appendFile, cp, readFile, rm, symlink, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { version } from '../../src/base/own-build.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { until } from '../cluster/until.ts';
 import type { TestCluster } from './support/cluster.ts';
 import { PASSWORD, startDistribution, USER } from './support/distribution.ts';
@@ -136,6 +137,27 @@ describe('a first deploy from the installed package', () => {
     assert.doesNotMatch(output, /\] (build|push|install)/);
     assert.match(output, /generation 1\b/);
     await succeed(['holdfast', 'diff', '--context', '.', '--namespace', 'first']);
+  });
+
+  it('finds a conflict with another manager before it builds', async () => {
+    const claim = (spec?: object): Promise<string> =>
+      cluster.kubectl(
+        ['apply', '--server-side', '--field-manager=other', '--namespace=first', '-f', '-'],
+        JSON.stringify({
+          apiVersion: RESOURCE_TYPES.App.apiVersion,
+          kind: 'App',
+          metadata: { name: 'shop' },
+          spec,
+        }),
+      );
+    await claim({ router: { nodePort: NODE_PORT } });
+    await writeFile(join(folder, 'port.yaml'), `router: { nodePort: ${NODE_PORT + 1} }`);
+    await writeFile(join(folder, 'shop/server.js'), server('unbuilt'));
+    const { code, output } = await run(deploy('--values', join(folder, 'port.yaml')));
+    await claim();
+    assert.equal(code, 2, output);
+    assert.match(output, /other has set router\.nodePort/);
+    assert.doesNotMatch(output, /\] build/);
   });
 
   it('names the step that fails, and builds only the changed service afterwards', async () => {

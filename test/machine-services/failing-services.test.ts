@@ -1,8 +1,11 @@
 /** A failing service does not affect the others, reports its problem, and starts once it is fixed. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { test } from 'node:test';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import { askAs } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
 import { quoted, services } from '../support/services.ts';
 import { instanceOf, pidChanges, serviceOf, statusWhen } from './support.ts';
 import { soak } from '../support/soak.ts';
@@ -72,6 +75,7 @@ test('a crash-looping service is reported while the others keep running, and a r
 test('a service that dies is restarted with backoff', async () => {
   await using app = await AppFolder.create(withService(services.crashing));
   const up = app.start(['up', '--detach']);
+  await eventually('the controller runs', () => existsSync(controlSocket(app.state)));
   const pauses: number[] = [];
   for (const failures of [1, 2, 3]) {
     const died = await statusWhen(app, `death ${failures}`, (status) =>

@@ -169,6 +169,10 @@ test('instances that have never responded to the protocol are named, and fail at
   assert.equal(lacksHandoffProtocol(login, place.input()), false);
   place.now = login.health.start + 1;
   assert.equal(lacksHandoffProtocol(login, place.input()), true);
+  const mute = new Map(place.instances);
+  for (const [id, instance] of mute) place.instances.set(id, { ...instance, template: 'without handoff' });
+  assert.equal(lacksHandoffProtocol(login, place.input()), false);
+  for (const [id, instance] of mute) place.instances.set(id, instance);
   place.set(1, 'ready');
   assert.equal(lacksHandoffProtocol(login, place.input()), false);
 });
