@@ -15,6 +15,8 @@ import {
 import { notMoved } from './lost-node.ts';
 import { podProblem } from './pod-problem.ts';
 
+const CLOCK_TOLERANCE_MS = 60_000;
+
 export interface DatabasePodInput {
   /** The pod's name. */
   readonly id: string;
@@ -64,7 +66,9 @@ function terminating({ metadata: { name, deletionTimestamp, finalizers = [] } }:
 export function readySince(primary: Pod | undefined, reported: Condition | undefined, now: number): number {
   if (reported?.status === 'False') return now;
   const conditions = [primary && conditionOf(primary, 'Ready'), reported];
-  return Math.max(...conditions.map((condition) => time(condition?.lastTransitionTime) ?? 0));
+  const times = conditions.map((condition) => time(condition?.lastTransitionTime) ?? 0);
+  // A time from a clock that was far ahead would keep a failed release from ever reaching its deadline.
+  return Math.max(0, ...times.filter((at) => at < now + CLOCK_TOLERANCE_MS));
 }
 
 function hasStarted(pod: Pod): boolean {
