@@ -76,7 +76,7 @@ export function compareVersions(
   // In the last step the old version only gets assets and old sessions, which are not comparable.
   const isAlone = share === ALL_USERS;
   const hasCollapsed =
-    isAlone && servedPerSecond(samples, now, LATEST_MS.doubt) < collapsedRate(earlier?.servedPerSecond);
+    isAlone && servedPerSecond(settled, now, LATEST_MS.doubt) < collapsedRate(earlier?.servedPerSecond);
   const findings = symptomsOf({ old, canary, isAlone, hasCollapsed }).map((symptom) => ({
     symptom,
     finding: findingOf(symptom, rowsOf(symptom, samples, isAlone), symptom.old(old)),
@@ -87,17 +87,18 @@ export function compareVersions(
   return {
     stable,
     canary,
-    baseline: { traffic: old, servedPerSecond: servedPerSecond(samples, now, LATEST_MS.proof) },
+    baseline: { traffic: old, servedPerSecond: servedPerSecond(settled, now, LATEST_MS.proof) },
     figures,
     worse: hasStopped(all, samples, now, old) ? figures : found('proof'),
     doubt: didWorseOnFew(canary, old) ? figures : (found('suspicion') ?? outageIn(settled, samples, now)),
   };
 }
 
+/** Failed requests count as served here, so that an outage beside a crawler does not look like a version that refuses everything. */
 function servedPerSecond(samples: readonly TrafficSample[], now: number, ms: number): number {
-  const served = samples.map(({ at, stable, canary }) =>
-    now - at < ms ? total(stable.served) + total(canary.served) : 0,
-  );
+  const served = samples
+    .flatMap(({ at, stable, canary }) => (now - at < ms ? [stable, canary] : []))
+    .map(({ requests, rejected, redirected }) => requests - total(rejected) - total(redirected));
   return (1_000 * total(served)) / Math.max(SAMPLE_MS, Math.min(now, ms));
 }
 
@@ -132,7 +133,7 @@ function hasStopped(
   const failures = total(failing.map(({ canary }) => FAILURES.canary(canary).bad));
   return (
     now - (failing[0]?.at ?? now) >= INCIDENT_MS.alone &&
-    failures >= Math.max(LEAST_BAD, Math.min(total(all.map(successes)), USUAL_REQUESTS)) &&
+    failures >= Math.max(LEAST_BAD, Math.min(LEAST_BAD * total(all.map(successes)), USUAL_REQUESTS)) &&
     rateOf(FAILURES.old(old)) < 0.5
   );
 }
