@@ -56,7 +56,8 @@ export async function previewMigrations(options: PreviewOptions): Promise<Previe
     await requireOwnHistory(journaled, set, rows);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
     if (pendingSteps(plan.files).length === 0) return { statements: [], drift: [] };
-    const session = await readSession(connection);
+    // A read-only connection may preview, but the shadow must write. The variable was renamed in MariaDB 11.1.
+    const { tx_read_only: _old, transaction_read_only: _new, ...session } = await readSession(connection);
     const request = { journaled, set, session, shadow, planned: plan.files, rows, live, signal };
     const { planned, prediction: seen } = await predictGuarded(request, await readOwnTopology(connection));
     const pending = pendingSteps(planned);

@@ -280,7 +280,7 @@ it('refuses a replica that could not serve, and finishes a promotion whose comma
   await using orders = new Orders(url);
   const change = 'migrations/V2__price.sql';
   await west.write(change, 'ALTER TABLE missing ADD price INT;');
-  assertRefused(await west.run(['site', 'status']), 1, /V2__price.sql:1 fails in a dry run/);
+  assertRefused(await west.run(['site', 'status']), 1, /V2__price.sql:1 fails in a dry run .*doesn't exist/);
   await west.write(change, 'SET @a = 1; ALTER TABLE orders ADD UNIQUE (note(10));');
   assertRefused(await west.run(['site', 'promote']), 2, /V2__price.sql:1 may fail on the existing rows/);
   await west.write(change, 'ALTER TABLE orders ADD price INT;');
