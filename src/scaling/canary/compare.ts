@@ -98,7 +98,7 @@ export function compareVersions(
 function servedPerSecond(samples: readonly TrafficSample[], now: number, ms: number): number {
   const served = samples
     .flatMap(({ at, stable, canary }) => (now - at < ms ? [stable, canary] : []))
-    .map(({ requests, rejected, redirected }) => requests - total(rejected) - total(redirected));
+    .map((traffic) => total(traffic.served) + traffic.errors);
   return (1_000 * total(served)) / Math.max(SAMPLE_MS, Math.min(now, ms));
 }
 

@@ -37,7 +37,7 @@ export interface TrafficSample {
 /** What stands in for the old version while it has no traffic. */
 export interface Baseline {
   readonly traffic: VersionTraffic;
-  /** The requests to both versions that got neither 4xx nor a redirect. */
+  /** The responses of both versions that were neither 4xx nor a redirect. */
   readonly servedPerSecond: number;
 }
 
