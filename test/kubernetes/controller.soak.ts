@@ -134,6 +134,10 @@ describe('the controller', () => {
       const scaler = await app.get<Scaler>(RESOURCE_TYPES.HorizontalPodAutoscaler, 'community-community');
       return scaler !== undefined && conditionOf(scaler, 'ScalingActive')?.status === 'True';
     });
+    await app.until('the status counts the users of the previous test', MEASURED_WITHIN, async () => {
+      const instances = (await app.state()).services?.flatMap((service) => service.instances) ?? [];
+      return instances.reduce((sum, { sessions }) => sum + (sessions ?? 0), 0) === 40;
+    });
     await app.until('what the installation has left to do is done', REACTION, async () => {
       const before = await versionsOf(app);
       await delay(3_000);
