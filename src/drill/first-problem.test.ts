@@ -17,7 +17,10 @@ test('a drill fails if a symptom, a warning or nothing comes first', () => {
       judgeFirstProblem(OUTAGE, ['database'], broken).wrong ?? '',
       /instead of the fault in database/,
     );
-  const killed = { ...HEALTHY, services: [service('web', {}, { state: 'dead' })] };
+  const killed = {
+    ...HEALTHY,
+    services: [service('web', {}, { state: 'dead', problem: 'killed by SIGKILL' })],
+  };
   const waits = problemsOf({ ...HEALTHY, waiting: [{ part: 'router', reason: 'being updated' }] });
   assert.match(judgeFirstProblem(killed, ['web'], waits).wrong ?? '', /began with "router: being updated"/);
 });

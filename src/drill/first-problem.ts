@@ -70,8 +70,10 @@ function isBroken(victim: string, { database, services }: AppStatus): boolean {
   if (victim === 'database')
     return [database, ...(database.members ?? [])].some(isDown) || database.comparison?.state === 'differs';
   const { instances = [] } = services.find(({ name }) => name === victim) ?? {};
+  // An instance that was told to stop is dead too, but has no problem.
   return instances.some(
-    ({ state, failed }) => ['dead', 'unready'].includes(state) || (failed && state !== 'ready'),
+    ({ state, failed, problem }) =>
+      state === 'unready' || (state === 'dead' && problem !== undefined) || (failed && state !== 'ready'),
   );
 }
 

@@ -480,7 +480,7 @@ spec:
                             type: string
                             pattern: ^[A-Za-z][A-Za-z0-9-]*$
                             maxLength: 100
-                            description: The request header that identifies a user, for a stateless service whose clients keep no cookies. Without it, each of their requests may reach either version.
+                            description: The header that keeps a user of a stateless service on one version, for clients without cookies.
                       databaseAccount:
                         type: boolean
                         description: With false, the service gets no database account and no DATABASE_ variables.

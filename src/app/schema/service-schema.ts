@@ -172,7 +172,7 @@ const rollout = group('steps, hold, pauseAt, lowTraffic, userHeader', {
     .toLowerCase()
     .optional()
     .describe(
-      'The request header that identifies a user, for a stateless service whose clients keep no cookies. Without it, each of their requests may reach either version.',
+      'The header that keeps a user of a stateless service on one version, for clients without cookies.',
     ),
 });
 
