@@ -40,7 +40,7 @@ function platformOfFile(file: string): Platform | undefined {
 }
 
 /** The commands in these files get `holdfast` put in front later. */
-const COMPOSED = ['src/dashboard/preview.ts', 'src/controller/problems/find-problems.ts'];
+const COMPOSED = ['src/client/operations.ts', 'src/controller/problems/find-problems.ts'];
 
 /** The manual often leaves `holdfast` out too, as in `up --dry-run`. */
 function shortLinesIn(file: string, text: string): CommandLine[] {
@@ -93,7 +93,8 @@ test('every command line in a message or the manual exists, with its flags, on t
 test('command lines are found in every kind of file', (t) => {
   const least = {
     'src/': 200,
-    'src/dashboard/': 6,
+    'src/dashboard/': 2,
+    'src/client/operations.ts': 3,
     'src/controller/problems/': 9,
     'docs/': 400,
     'charts/': 10,
