@@ -3,6 +3,7 @@
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
 import type { App } from '../app/model.ts';
+import type { MigrationSet } from '../migration/files/migration-set.ts';
 import type { Environment } from '../base/environment.ts';
 import type { MetricsReport } from '../base/metrics/merge.ts';
 import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../controller/control.ts';
@@ -41,6 +42,8 @@ export interface Target {
 export interface AppClient extends ApplicationControl {
   /** Migrations run in a Job, whose output is not part of the status. */
   readonly hasMigrationJob: boolean;
+  /** Instances run the code in the application's folder, and not an image. */
+  readonly restartLoadsCode: boolean;
   /** Returns the most detailed status available, which is slower to collect than `status`. */
   inspect(): Promise<AppStatus>;
   /** Returns the traffic and the events of the last hour. What cannot be read is explained in `notes`. */
@@ -108,6 +111,8 @@ export interface DatabaseClient {
   url(request: UrlRequest): Promise<string>;
   /** Reaches the database with the migrator's account, or with the URL of an external one. */
   access(request?: Pick<UrlRequest, 'read'>): Promise<SqlAccess>;
+  /** Returns the files that the controller would apply, unless the application has none or runs a command. */
+  migrationFiles(): Promise<MigrationSet | undefined>;
   /** Makes the controller compare the migrations with the database again, and apply those that are pending. */
   rerunMigrations(): Promise<void>;
   /** Holds or releases `migrations.run` where it cannot see the hold in a restored database, which is on a cluster. */

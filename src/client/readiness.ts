@@ -19,7 +19,7 @@ export function readinessOfParts(status: AppStatus): PartReadiness[] {
       .map((component) => componentReadiness(component, status));
   return [
     ...components(false),
-    ...(isReplicaSite(status) ? [] : status.services).map((service) => serviceReadiness(service, status)),
+    ...(status.idle === undefined ? status.services : []).map((service) => serviceReadiness(service, status)),
     ...components(true),
   ];
 }
@@ -36,6 +36,24 @@ export function readinessOfRelease(status: AppStatus): PartReadiness[] {
       ? { ...part, done: false, text: 'the previous version is running' }
       : part,
   );
+}
+
+export const HAS_OLD_USERS =
+  'some users stay on the previous version until their sessions move or end, or stateful.drain is over';
+
+/** An App on a cluster is ready while its old pods drain, but its version does not serve everybody yet. */
+export function untilOldUsersLeave(status: AppStatus): AppStatus {
+  const waits = status.services
+    .filter(({ stateful }) => stateful)
+    .filter(({ instances }) =>
+      instances.some(
+        ({ state, outdated, pinned }) => state === 'leaving' && outdated === true && pinned !== 0,
+      ),
+    )
+    .map(({ name }) => ({ part: name, reason: HAS_OLD_USERS }));
+  return status.state !== 'ready' || waits.length === 0
+    ? status
+    : { ...status, state: 'changing', waiting: waits };
 }
 
 function componentReadiness(
@@ -93,8 +111,4 @@ export function isDecided(status: AppStatus, services?: readonly string[]): bool
   const held = status.migrations.state === 'held' && !runs;
   const blocked = status.database.state === 'failed' || held;
   return blocked || parts.every((part) => part.done || part.failed);
-}
-
-export function isReplicaSite(status: AppStatus | undefined): boolean {
-  return status?.backup?.site?.role === 'replica';
 }

@@ -43,9 +43,8 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
 }
 
 /** `kubectl get app -o wide` shows this message and no other. */
-function readyMessage({ redundancy = [], backup }: Status): string {
-  if (backup?.site?.role === 'replica')
-    return 'this is a replica site, which runs no services. See the condition SiteFollowing';
+function readyMessage({ redundancy = [], idle }: Status): string {
+  if (idle !== undefined) return `${idle}, so no service runs`;
   return redundancy.length === 0
     ? 'everything is in the desired state'
     : `serving with reduced redundancy: ${redundancy.join('; ')}`;
@@ -82,7 +81,12 @@ function stalledBy(result: ReconcileResult): ReasonAndMessage | undefined {
     : (stalledRelease(result) ?? stalledInstances(result));
 }
 
-function stalledInstances({ unready }: ReconcileResult): ReasonAndMessage | undefined {
+function stalledInstances({ unready, refusedPods }: ReconcileResult): ReasonAndMessage | undefined {
+  if (refusedPods !== undefined)
+    return [
+      'PodRefused',
+      `${refusedPods}\nDeploy a corrected file, or remove the cause: Kubernetes keeps trying.`,
+    ];
   if (unready === undefined) return undefined;
   return ['InstanceUnready', `${unready}\nSee why: holdfast logs. To replace it: holdfast restart`];
 }

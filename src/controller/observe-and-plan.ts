@@ -8,10 +8,10 @@ import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import type { PhaseInput } from './phase.ts';
 import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
-import type { CanaryWatch } from './canary-watch.ts';
+import type { CanaryWatch } from './canary/watch.ts';
 
 export interface PlanDependencies<P extends ResolvedApp, S extends Step> {
-  readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'>;
+  readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'versionProbes'>;
   readonly phases: readonly Phase<S>[];
   /** These are kept between reconciliations. */
   readonly scaling: LoadScaling;
@@ -25,14 +25,14 @@ export interface ReconcilePlan<S extends Step> extends PhaseInput {
 }
 
 export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
-  desired: Desired & { readonly latest: P; readonly active?: P },
+  desired: Desired<P>,
   { platform, phases: all, scaling, canaries }: PlanDependencies<P, S>,
 ): Promise<ReconcilePlan<S>> {
   const observed = await platform.observe(desired.latest, desired.active);
   const seen = { desired, observed, tables: platform.tables() };
   const input = {
     ...seen,
-    evidence: await canaries?.observe(seen, () => desired.active && platform.canaryAccess?.(desired.active)),
+    evidence: await canaries?.observe(seen, () => desired.active && platform.versionProbes?.(desired.active)),
   };
   const phases = plan(all, input);
   const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({

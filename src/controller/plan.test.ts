@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../app/parse.ts';
-import { withCanaries } from '../platform/canary-routing.ts';
+import { servingOf, withServing } from '../release/serving.ts';
+import type { ReleaseStep } from '../release/state.ts';
 import type {
   BackendObservation,
   InstanceObservation,
@@ -12,13 +13,13 @@ import type {
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
 import { sampleInstance } from '../platform/sample-observations.ts';
-import { componentOfStep, type AdmitStep, type CanaryStep, type MachineStep } from '../platform/step.ts';
+import { componentOfStep, type MachineStep } from '../platform/step.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
 import { drillCanary } from '../scaling/canary/drill-canary.ts';
-import { CanaryWatch } from './canary-watch.ts';
+import { CanaryWatch } from './canary/watch.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
 import { planOwners } from './phases/owners.ts';
@@ -62,10 +63,10 @@ function input(
   over: Partial<Desired> = {},
   tables: PhaseInput['tables'] = {},
 ): PhaseInput {
-  return { desired: { latest, active: latest, scale: {}, ...over }, observed, tables };
+  return { desired: { latest, active: latest, accepted: latest, scale: {}, ...over }, observed, tables };
 }
 
-function stepsOf(from: PhaseInput): (AdmitStep | CanaryStep | MachineStep)[] {
+function stepsOf(from: PhaseInput): (ReleaseStep | MachineStep)[] {
   return plan(MACHINE_PHASES, from).flatMap((phase) => phase.steps);
 }
 
@@ -148,7 +149,7 @@ routes: { /: login }
   const active = { ...latest, app: parseApp(file, 'holdfast.yaml') };
   const ids = { canaryIds: ['login-2'], servingIds: ['login-2'] };
   const login = { ...drillCanary('l1', ['login-1'], 'token', NOW), ...ids, phase: 'starting' } as const;
-  const { structure } = withCanaries(active, { login });
+  const { structure } = withServing(active, servingOf({ canaries: { login } }));
   const router = { ...routerWith({ login: [server('login-2')] }), structure };
   const isSent = async (
     pages: InstanceObservation,
@@ -351,7 +352,7 @@ class SimulatedMachine {
     return observation({ now: this.now, instances: [...this.#instances.values()], router: this.#router });
   }
 
-  apply(step: AdmitStep | CanaryStep | MachineStep): void {
+  apply(step: ReleaseStep | MachineStep): void {
     switch (step.kind) {
       case 'start-instance': {
         const id = `${step.service}-${step.ordinal}`;
@@ -430,6 +431,8 @@ class SimulatedMachine {
       case 'order-certificate':
       case 'admit':
       case 'update-canaries':
+      case 'accept':
+      case 'roll-back':
     }
   }
 

@@ -7,15 +7,7 @@
  * starts and stops instances: Holdfast does on a machine, and Kubernetes does on a cluster, where the plan consists of
  * objects.
  */
-import {
-  isJobStep,
-  type AdmitStep,
-  type ClusterStep,
-  type MachineStep,
-  type ReleaseStep,
-  type Step,
-  type CanaryStep,
-} from '../platform/step.ts';
+import { isJobStep, type ClusterStep, type MachineStep, type Step } from '../platform/step.ts';
 import type { PhaseInput, PhasePlan } from './phase.ts';
 import { planBackup } from './phases/backup.ts';
 import { planContract } from './phases/contract.ts';
@@ -31,7 +23,9 @@ import { planMigrations } from './phases/migrations.ts';
 import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
-import { planCanaries } from './phases/canaries.ts';
+import { planCanaries } from './canary/phase.ts';
+import { planSiteRole, writeHoldOf } from './site/role.ts';
+import type { ReleaseStep } from '../release/state.ts';
 
 export interface NamedPhasePlan<S extends Step = Step> extends PhasePlan<S> {
   readonly name: string;
@@ -44,16 +38,22 @@ export interface Phase<S extends Step> {
   readonly isOptional?: true;
 }
 
+const MIGRATIONS = {
+  name: 'migrations',
+  plan: (input: PhaseInput) => planSiteRole(input) ?? planMigrations(input),
+};
+
 /** The phases on a machine, where Holdfast starts and stops every process. */
-export const MACHINE_PHASES: readonly Phase<AdmitStep | CanaryStep | MachineStep>[] = [
+export const MACHINE_PHASES: readonly Phase<ReleaseStep | MachineStep>[] = [
   { name: 'database', plan: planDatabase },
-  { name: 'migrations', plan: planMigrations },
+  MIGRATIONS,
   { name: 'ledger', plan: planLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planServices },
   { name: 'routes', plan: planRoutes },
   { name: 'backup', plan: planBackup },
   { name: 'jobs', plan: planJobs, isOptional: true },
+  { name: 'release', plan: planRelease, isOptional: true },
   { name: 'contract', plan: planContract },
 ];
 
@@ -62,7 +62,7 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   { name: 'database', plan: planClusterDatabase },
   // The CronJobs are suspended before a migration starts.
   { name: 'jobs', plan: planClusterJobs, isOptional: true },
-  { name: 'migrations', plan: planMigrations },
+  MIGRATIONS,
   { name: 'ledger', plan: planClusterLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planClusterServices },
@@ -73,8 +73,9 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
 
 /** Plans one reconciliation. A plan without steps and waits means that the desired state is reached. */
 export function plan<S extends Step>(phases: readonly Phase<S>[], input: PhaseInput): NamedPhasePlan<S>[] {
+  const facts = { ...input, writeHold: writeHoldOf(input) };
   return phases.flatMap(({ name, plan: planPhase, isOptional }) => {
-    const planned = planPhase(input);
+    const planned = planPhase(facts);
     return isOptional && planned.steps.length + planned.waiting.length === 0 ? [] : [{ name, ...planned }];
   });
 }

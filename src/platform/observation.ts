@@ -42,6 +42,8 @@ export interface InstanceObservation {
   readonly pid?: number;
   /** The drain deadline. A draining instance is stopped at this time even if it still has users. */
   readonly leaveBy?: number;
+  /** Machine only: the `stop` time of its service when it started, in ms. */
+  readonly stopWithin?: number;
   /** The number of consecutive crashes without a stable run in between. */
   readonly failures: number;
   /** Whether it has failed too many liveness probes in a row, or is unusable for another reason. */
@@ -242,6 +244,17 @@ export interface BackendObservation {
   readonly servers: readonly RoutedServer[];
 }
 
+/** A migration command that has run for this many ms is shown with advice for the case that it hangs. */
+export const MAY_HANG_AFTER_MS = 300_000;
+
+/** A pod that Kubernetes does not create. */
+export interface RefusedPod {
+  readonly part: string;
+  readonly reason: string;
+  /** Waiting is unlikely to help. It is never set for a service, whose rollout is then stuck. */
+  readonly isLasting: boolean;
+}
+
 export interface RouterObservation {
   /** `failed` means that it has exited more than once in a row and is waiting for its next restart. */
   readonly state: 'absent' | 'starting' | 'ready' | 'failed';
@@ -250,6 +263,8 @@ export interface RouterObservation {
   /** The hash of the structure (services, routes, listener) that the running router was configured with. */
   readonly structure?: string;
   readonly backends: Readonly<Record<string, BackendObservation>>;
+  /** Machine only: the running requests from before a reload, for each instance that drains or has lost its backend. */
+  readonly earlierRequests?: Readonly<Record<string, number>>;
   readonly url?: string;
   readonly problem?: string;
   /** Whether the secret holds a different certificate from the one that the router serves. */
@@ -314,6 +329,8 @@ export interface Observation {
   readonly ledger?: LedgerObservation;
   /** Absent if the application has no backups. */
   readonly backup?: BackupObservation;
+  /** Machine only: why a service of an earlier version than the desired one cannot be started from its folder. */
+  readonly lacksCode?: Readonly<Record<'active' | 'accepted', Readonly<Record<string, string>>>>;
   /** Machine only: the services that a restore needs stopped. */
   readonly stopped?: readonly string[];
   /** Kubernetes only: why a service's volume cannot be changed as requested. */
@@ -332,6 +349,8 @@ export interface Observation {
   readonly handOvers?: Readonly<Record<string, HandoffActivity>>;
   /** Kubernetes only: the application's objects, and the rollout of each service. */
   readonly objects?: readonly ObjectObservation[];
+  /** Kubernetes only. */
+  readonly refusedPods?: readonly RefusedPod[];
   readonly rollouts?: Readonly<Record<string, RolloutObservation>>;
   /** Kubernetes only. */
   readonly redundancy?: RedundancyObservation;

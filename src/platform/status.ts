@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { backupStatusSchema } from '../backup/report.ts';
 import { jobStatusSchema } from './job-status.ts';
 import { comparisonStatusSchema } from '../database/verify/comparison-status.ts';
-import { rolloutStatusSchema } from './rollout-status.ts';
+import { rolloutStatusSchema, verdictsSchema } from './rollout-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);
 const integer = (description: string): z.ZodInt => z.int().describe(description);
@@ -77,6 +77,7 @@ const service = z
     copies: copies.exactOptional(),
     lost: loss.exactOptional(),
     rollout: rolloutStatusSchema.exactOptional(),
+    verdicts: verdictsSchema.exactOptional(),
     instances: list(instance),
   })
   .describe('One service.')
@@ -155,10 +156,12 @@ export const STATUS_SCHEMA = z
     name: text('The name of the application.'),
     url: text('The URL at which users reach it.').nullable(),
     state: z.enum(['ready', 'changing', 'failing']).describe('ready, changing or failing.'),
+    idle: text('Why no service, job or ledger runs here, if none is meant to.').exactOptional(),
     services: list(service),
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,
     waiting: list(wait),
+    refusedPods: list(wait.describe('A pod that Kubernetes does not create, and its words.')).exactOptional(),
     acknowledge: list(text('A part of a standing warning that the user has accepted.')).exactOptional(),
     volumesWithoutBackup: list(
       text('The name of a volume, if the application has no backups.'),

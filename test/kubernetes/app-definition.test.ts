@@ -184,7 +184,9 @@ type Complete<T> = { [K in keyof T]-?: T[K] };
 const STATUS: Complete<Status> = {
   name: 'community',
   url: null,
+  idle: 'this is a replica site',
   acknowledge: ['visits'],
+  refusedPods: [{ part: 'login', reason: 'exceeded quota' }],
   volumesWithoutBackup: ['uploads'],
   state: 'changing',
   jobs: [
@@ -206,6 +208,7 @@ const STATUS: Complete<Status> = {
       wanted: 2,
       ready: 1,
       epoch: 3,
+      verdicts: [{ share: 10, since: 1, outcome: 'passed', reason: 'none' }],
       rollout: {
         state: 'serving',
         share: 10,

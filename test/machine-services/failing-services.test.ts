@@ -1,8 +1,11 @@
 /** A failing service does not affect the others, reports its problem, and starts once it is fixed. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { test } from 'node:test';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import { askAs } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
 import { quoted, services } from '../support/services.ts';
 import { instanceOf, pidChanges, serviceOf, statusWhen } from './support.ts';
 import { soak } from '../support/soak.ts';
@@ -14,7 +17,7 @@ services:
 routes: { /: shop, /extra: extra }
 `;
 
-test('a crash-looping service is reported with its last log lines, and the others keep running', async () => {
+test('a crash-looping service is reported while the others keep running, and a release that crashes is rolled back', async () => {
   const fixture = (name: string): string =>
     `await import(${JSON.stringify(import.meta.resolve(`../fixtures/${name}.ts`))});\n`;
   await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
@@ -50,13 +53,29 @@ test('a crash-looping service is reported with its last log lines, and the other
   assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
   assert.equal(app.pids()['shop-1'], before, 'the other service was not touched');
   assert.equal((await app.run(['status'])).code, 0);
+
+  await app.write('extra.mjs', fixture('crashing'));
+  const failed = await app.run(['up', '--detach', '--restart']);
+  assert.equal(failed.code, 1);
+  const [, log = ''] =
+    /rolled back: extra: .*exit code 1.*; see holdfast logs (\S+)/.exec(failed.stderr) ?? [];
+  assert.match((await app.must('logs', log)).stdout, /the configuration is missing/, failed.stderr);
+  assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
+  assert.equal((await app.run(['up', '--detach'])).code, 1, 'the same code is not tried again');
+  process.kill(app.pids()['extra-1'] ?? assert.fail(), 'SIGKILL');
+  await statusWhen(app, 'the old instance is not restarted from the new code', ({ waiting }) =>
+    waiting.some(({ part, reason }) => part === 'extra' && reason.includes('extra.mjs has changed')),
+  );
+  assert.match((await app.run(['status'])).stdout, /holdfast up --detach --restart/);
+  await app.write('extra.mjs', fixture('counter'));
+  await app.must('up', '--detach', '--restart');
+  assert.equal((await askAs(port, 'alice', { path: '/extra' })).status, 200);
 });
 
 test('a service that dies is restarted with backoff', async () => {
-  await using app = await AppFolder.create(withService(services.counter));
-  await app.must('up', '--detach');
-  await app.edit(`extra: { run: "${services.counter}"`, `extra: { run: "${services.crashing}"`);
+  await using app = await AppFolder.create(withService(services.crashing));
   const up = app.start(['up', '--detach']);
+  await eventually('the controller runs', () => existsSync(controlSocket(app.state)));
   const pauses: number[] = [];
   for (const failures of [1, 2, 3]) {
     const died = await statusWhen(app, `death ${failures}`, (status) =>

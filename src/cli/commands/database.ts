@@ -29,12 +29,12 @@ export function addDatabase(addCommand: AddCommand): void {
     '--to <id>',
     'the new primary (default: the standby); for a blocked database, the server whose data counts',
   );
-  add<VerifyCommandOptions>(
+  add<VerifyCommandOptions & { readonly site?: boolean }>(
     'verify',
     'compare the definitions and rows of all servers, while the application writes',
     async (c, o) =>
       o.site === true
-        ? (await import('../backup/site.ts')).verifySite(o, c)
+        ? (await import('../site/commands.ts')).verifySite(o, c)
         : (await import('../database-verify.ts')).databaseVerify(o, c),
     { examples: ['database verify', 'database verify --repair'] },
   )

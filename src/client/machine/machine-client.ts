@@ -21,10 +21,10 @@ import type {
 import type { InstalledBackup } from '../backup/backup-access.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
-import { lastLines, readLogs } from './log-reader.ts';
+import { lastOutput, readLogs } from './log-reader.ts';
 import { recordedEvents, recordEvent } from './recorded-events.ts';
 import { warnOfOtherController } from './running-version.ts';
-import type { RolloutRequests } from '../../scaling/canary/canary.ts';
+import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
 export async function connectMachine(target: Target): Promise<MachineClient> {
   const location = await findAppFolder(target);
@@ -34,6 +34,7 @@ export async function connectMachine(target: Target): Promise<MachineClient> {
 
 export class MachineClient implements AppClient {
   readonly hasMigrationJob = false;
+  readonly restartLoadsCode = true;
   readonly pace: number;
   readonly location: AppFolder;
   readonly #target: Target;
@@ -102,7 +103,7 @@ export class MachineClient implements AppClient {
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {
-    return (await lastLines(this.location.state.logs, id, count)).map(({ text }) => text);
+    return lastOutput(this.location.state, id, count);
   }
 
   async runJob(name: string, onLine: (line: LogLine) => void): Promise<JobResult | undefined> {

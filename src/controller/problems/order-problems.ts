@@ -7,9 +7,9 @@ export const KINDS = [
   'router-down',
   'ledger-down',
   'service-down',
+  'refused-pod',
   'migration',
   'release',
-  'canary',
   'divergence',
   'database-server',
   'instance',
@@ -30,9 +30,8 @@ const EXPLAINS: Readonly<Partial<Record<Kind, Partial<Record<'anywhere' | 'withi
   'router-down': { within: ['wait'] },
   'ledger-down': { anywhere: ['service-down', 'instance'], within: ['wait'] },
   'service-down': { within: ['service-down', 'instance', 'wait'] },
+  'refused-pod': { anywhere: ['wait'] },
   migration: { anywhere: ['wait'] },
-  release: { anywhere: ['canary'] },
-  canary: { anywhere: ['canary'], within: ['instance', 'wait'] },
   instance: { within: ['wait'] },
 };
 

@@ -2,7 +2,7 @@
 import { unknownContextFlags, withTargetFlags } from '../../base/advice.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { LogLevel } from '../../base/log.ts';
-import type { CanaryWatch } from '../../controller/canary-watch.ts';
+import type { CanaryWatch } from '../../controller/canary/watch.ts';
 import { conditionsOf } from '../../controller/conditions.ts';
 import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
@@ -28,9 +28,10 @@ import {
 import { reportStatus } from '../../platform/kubernetes/status/report-status.ts';
 import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
 import type { ServiceStatus, Status } from '../../platform/status.ts';
-import { componentOfStep, describeStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
+import { componentOfStep, describeStep, type ClusterStep } from '../../platform/step.ts';
 import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import type { ReleaseStep } from '../../release/state.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;
@@ -140,8 +141,9 @@ function untilNextPoll(
   return Math.min(nextSample, hasCanary ? SAMPLE_MS : Infinity, sessions.of(key).pause ?? Infinity);
 }
 
-/** No watch event announces that a manual run has waited long enough, or that a run takes too long to start. */
+/** No watch event announces that a manual run has waited long enough, that a run takes too long to start, or that a refusal lasts. */
 function untilJobsStart({ status }: ReconcileResult): number {
+  if (status?.refusedPods !== undefined) return UNREADY_INTERVAL;
   return status?.jobs?.some(({ state }) => state === 'starting') === true ? LEAVING_INTERVAL : Infinity;
 }
 

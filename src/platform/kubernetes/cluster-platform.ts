@@ -13,7 +13,7 @@ import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';
-import { StepRefused, type CanaryAccess } from '../platform.ts';
+import { StepRefused, type VersionProbes } from '../platform.ts';
 import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating, isNotFound, KubeApiError } from '../../kube/kube-error.ts';
@@ -42,14 +42,15 @@ import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
+import { refusedPods } from './refused-pods.ts';
 import { type ConnectRouters, tokenSecret } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
-import { defined } from '../../base/defined.ts';
-import { requireSharedStore, requireSiteKey } from '../replica-site-role.ts';
+import { requireSharedStore, requireSiteKey } from '../../backup/site/spec-checks.ts';
 import { observeBackup } from './observe/observe-backup.ts';
+import { servingOf, type Serving } from '../../release/serving.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -132,17 +133,19 @@ export class ClusterPlatform {
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
     requireSharing(app, storageIn(this.#input.view, this.#ref()));
-    const { accepted = app, canaries } = this.#input;
+    const { accepted = app } = this.#input;
+    const rendering = this.#renderContext();
+    const { serving } = rendering;
     const context = {
-      ...this.#renderContext(),
+      ...rendering,
       isBeingReleased: accepted !== app,
-      ...(canaries && { canaries, accepted }),
+      ...(serving.services.length > 0 && { accepted }),
     };
-    requireSiteKey(app, context.replica);
+    requireSiteKey(app, serving.idle);
     requireSharedStore(app);
     const prepared = {
       app,
-      ...defined({ canaries, replicaSite: context.replica }),
+      serving,
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
 
@@ -188,17 +191,19 @@ export class ClusterPlatform {
     const problem = this.#hold;
     const held =
       problem === undefined ? {} : ({ state: 'held', set: desired.migrationSet ?? '', problem } as const);
+    const refused = refusedPods(view, object, now());
     return {
       ...observed,
+      ...(refused.length > 0 && { refusedPods: refused }),
       migrations: { ...observed.migrations, ...held },
       database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(desired.app) },
     };
   }
 
-  canaryAccess(): CanaryAccess | undefined {
+  versionProbes(): VersionProbes | undefined {
     const { view, routers } = this.#input;
     const token = view.get<Secret>('Secret', { namespace: this.#namespace, name: tokenSecret(this.#name) });
-    return routers(view.of<Pod>('Pod', this.#ref()), token).canary;
+    return routers(view.of<Pod>('Pod', this.#ref()), token).probes;
   }
 
   #emptyStart(app: App): ReturnType<typeof emptyStartHold> {
@@ -281,15 +286,16 @@ export class ClusterPlatform {
     return observeBackup(active, view, this.#ref(), now())?.site?.role === 'primary';
   }
 
-  #renderContext(): RenderContext {
+  #renderContext(): RenderContext & { serving: Serving } {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
     const replica = this.#startsEarly() ? undefined : replicaIn(memory);
+    const serving = servingOf({ canaries: this.#input.canaries, replicaSite: replica });
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
-      replica !== undefined ||
+      serving.idle !== undefined ||
       stopped.includes(service.name) ||
       (this.#hold === NOT_RESTORED_YET && !isScaledByLoad(service));
     return {
@@ -302,7 +308,7 @@ export class ClusterPlatform {
       restarts,
       random,
       certificate: makeGroupCertificate,
-      replica,
+      serving,
       members: presentMembers(view, { namespace, name: this.#name }),
       isSingleServer: runsSingleServer(view, this.#ref()),
       lease: leaseOf(view, this.#ref()),

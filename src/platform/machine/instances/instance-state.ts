@@ -25,7 +25,11 @@ export function observeInstance(
     hung: health?.hung === true && record.readyAt !== undefined,
     signalled: record.signalledAt !== undefined,
     failed: record.failed === true || record.failures >= FAILED_AFTER,
-    ...defined({ leaveBy: record.leaveBy, problem: problemOf(state, record, health) }),
+    ...defined({
+      leaveBy: record.leaveBy,
+      stopWithin: record.stopWithin,
+      problem: problemOf(state, record, health),
+    }),
     ...(state === 'dead' ? {} : defined({ pid: record.identity?.pid })),
   };
 }
@@ -36,7 +40,9 @@ function problemOf(
   health: HealthReport | undefined,
 ): string | undefined {
   if (state === 'ready') return undefined;
-  if (state === 'dead') return record.exit;
+  // How an instance ends after a planned stop is no problem.
+  if (state === 'dead')
+    return record.stoppingSince !== undefined && record.failed !== true ? undefined : record.exit;
   if (state === 'stopping') return record.stopReason;
   const before = record.lastExit === undefined ? undefined : `restarted after: ${record.lastExit}`;
   return health?.problem ?? before;

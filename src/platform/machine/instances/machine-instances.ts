@@ -8,9 +8,10 @@ import type { InstanceObservation } from '../../observation.ts';
 import { HealthWatch, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
 import { findMarked } from '../../../base/process-identity.ts';
-import { listenedOn } from '../ports/port-holder.ts';
+import { listenedOn } from '../../../base/process-sockets.ts';
 import { choosePort } from '../ports/ports.ts';
 import { releasePorts, reservePort } from '../ports/reservations.ts';
+import { sizeOf } from '../processes/log-file.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
@@ -89,14 +90,17 @@ export class MachineInstances {
       service: name,
       ordinal,
       template,
+      stopWithin: service.stop,
       ...defined({ isTcp, stopSignal }),
     };
     const setting = instanceSetting(active, record, this.#place);
-    await this.#table.start(record, {
-      ...shellCommand(run, stopSignal),
-      ...setting,
-      output: logFile(state.logs, id),
-    });
+    const [output, last] = [logFile(state.logs, id), this.#table.get(id)];
+    const outputFrom =
+      (last !== undefined && last.failures > 0 ? last.outputFrom : undefined) ?? (await sizeOf(output));
+    await this.#table.start(
+      { ...record, outputFrom },
+      { ...shellCommand(run, stopSignal), ...setting, output },
+    );
   }
 
   async retire(id: string, leaveBy: number): Promise<void> {

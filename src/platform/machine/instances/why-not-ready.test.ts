@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { listenedOn } from '../ports/port-holder.ts';
+import { listenedOn } from '../../../base/process-sockets.ts';
 import { whyNotReady } from './why-not-ready.ts';
 
 test('an instance that listens elsewhere or responds wrongly is reported with the probe and its address', () => {
@@ -19,8 +19,8 @@ test('an instance that listens elsewhere or responds wrongly is reported with th
 });
 
 test('the addresses that a process listens on are found', async (t) => {
-  // Other test files may listen in this process.
-  const before = new Set(listenedOn([process.pid]));
+  // Other test files share this process.
+  const others = new Set(listenedOn([process.pid]));
   const servers = ['127.0.0.1', '0.0.0.0', '::ffff:127.0.0.1'].map((host) => createServer().listen(0, host));
   t.after(() => servers.forEach((server) => server.close()));
   await Promise.all(servers.map((server) => once(server, 'listening')));
@@ -28,7 +28,7 @@ test('the addresses that a process listens on are found', async (t) => {
   const heard = [`127.0.0.1:${one}`, `*:${all}`, `127.0.0.1:${mapped}`];
   assert.deepEqual(
     listenedOn([process.pid])
-      .filter((address) => !before.has(address))
+      .filter((one) => !others.has(one))
       .toSorted(),
     heard.toSorted(),
   );

@@ -51,8 +51,12 @@ const recordSchema = z.object({
   isTcp: z.boolean().optional(),
   /** The signal that asks an instance to exit, if it is not SIGTERM. */
   stopSignal: z.custom<NodeJS.Signals>().optional(),
+  /** The `stop` time of an instance's service, in ms, which is needed after the file has lost that service. */
+  stopWithin: z.number().optional(),
   /** A Galera server's ports for group communication and for incremental state transfer (IST). */
   groupPorts: z.array(z.number()).optional(),
+  /** Where the output of this run begins in its log, or that of the first run that failed in a row, in bytes. */
+  outputFrom: z.number().optional(),
   startedAt: z.number(),
   readyAt: z.number().optional(),
   leavingSince: z.number().optional(),

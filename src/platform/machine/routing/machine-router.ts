@@ -17,7 +17,7 @@ import type {
   RoutedServer,
   RouterObservation,
 } from '../../observation.ts';
-import { ResolvedAppOutdated, type CanaryAccess } from '../../platform.ts';
+import { ResolvedAppOutdated, type VersionProbes } from '../../platform.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -196,7 +196,7 @@ export class MachineRouter {
     await this.#changes.apply({ kind: 'publish', table });
   }
 
-  canaryAccess({ app, routerPort }: MachineResolvedApp): CanaryAccess {
+  versionProbes({ app, routerPort }: MachineResolvedApp): VersionProbes {
     return {
       counters: () =>
         this.#haproxy.versionCounters().then(
@@ -272,13 +272,33 @@ export class MachineRouter {
         this.#releaseFixedPorts();
       }
       const backends = await this.#backends(found, instances);
+      const earlierRequests = await this.#earlierRequests(found, instances);
       const problem = await this.#haproxy.fullPins();
-      return { state: 'ready', backends, ...defined({ structure: found.generation, problem }) };
+      return {
+        state: 'ready',
+        backends,
+        ...defined({ structure: found.generation, problem, earlierRequests }),
+      };
     } catch (error) {
       if (!(error instanceof RouterUnreachable)) throw error;
       const late = now - (this.#deps.table.get(ROUTER)?.startedAt ?? now) > LISTENS_WITHIN;
       return { state: 'starting', ...(late ? { problem: error.message } : {}) };
     }
+  }
+
+  async #earlierRequests(
+    { backends }: ObservedRouter,
+    instances: readonly InstanceObservation[],
+  ): Promise<RouterObservation['earlierRequests']> {
+    const leaving = instances.filter(
+      ({ id, state, service, port }) =>
+        port !== 0 &&
+        this.#deps.table.get(id)?.isTcp !== true &&
+        (state === 'leaving' || !(service in backends)),
+    );
+    if (leaving.length === 0) return undefined;
+    const count = await this.#haproxy.earlierRequests();
+    return Object.fromEntries(leaving.map(({ id, host, port }) => [id, count(host, port)]));
   }
 
   async #backends(

@@ -3,6 +3,8 @@ import { OperationError } from '../../../base/errors.ts';
 import type { ControllerState, ControllerStateStore } from '../../platform.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
+import { defined } from '../../../base/defined.ts';
+import type { App, Service } from '../../../app/model.ts';
 
 /**
  * The version of the stored application model. Increase it when the model changes incompatibly. An active application
@@ -16,6 +18,8 @@ interface Stored extends Omit<ControllerState, 'active' | 'replicaSite'> {
   /** The stored name of `replicaSite`. */
   readonly replica?: ControllerState['replicaSite'];
   readonly shape?: number;
+  /** Up to 0.4.0: the active version's contract. */
+  readonly contract?: string;
 }
 
 export function fileStateStore(state: StateFolder): ControllerStateStore {
@@ -25,9 +29,11 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
       if (text === undefined) return { scale: {}, restarts: {} };
       try {
         // Only this program writes the file, and only at this state version, so it is not validated.
-        const { shape, inForce, replica, ...rest } = JSON.parse(text) as Stored;
-        const settings = replica === undefined ? rest : { ...rest, replicaSite: replica };
-        return shape === SHAPE && inForce !== undefined ? { ...settings, active: inForce } : settings;
+        const { shape, inForce, accepted, contract, replica, ...rest } = JSON.parse(text) as Stored;
+        const settings = { ...rest, ...defined({ replicaSite: replica }) };
+        if (shape !== SHAPE || inForce === undefined) return settings;
+        const state = { ...settings, active: inForce, ...defined({ accepted }) };
+        return state.code === undefined ? withLastGood(state, contract) : state;
       } catch (error) {
         throw new OperationError(`${state.settings} can't be read; remove it and start again`, {
           cause: error,
@@ -42,4 +48,22 @@ export function fileStateStore(state: StateFolder): ControllerStateStore {
         shape: SHAPE,
       } satisfies Stored),
   };
+}
+
+/** Up to 0.4.0 there was no last known good version. It is the active one, with the old service that each canary had stored. */
+function withLastGood(
+  state: ControllerState & { active: App },
+  contract: string | undefined,
+): ControllerState {
+  const kept = Object.values(state.canaries ?? {}).filter(
+    ({ phase }) => phase !== 'promoted' && phase !== 'withdrawn',
+  );
+  const old = kept.flatMap((one) => (one as { stable?: Service }).stable ?? []);
+  const services = state.active.services.map(
+    (service) => old.find(({ name }) => name === service.name) ?? service,
+  );
+  const code = { ...defined({ contract }), restarts: state.restarts };
+  // A canary of new code in the same file differs from its old version only by a restart.
+  const accepted = old.length === 0 ? code : { ...code, restarts: {} };
+  return { ...state, accepted: { ...state.active, services }, code: { active: code, accepted } };
 }

@@ -4,9 +4,11 @@
  * A stateful service's owner table divides its users. A stateless service's users get a random cookie, which is hashed to
  * a slot in the same way. A second cookie records that a user has moved, so a router that is still at an earlier step
  * does not send them back. A browser moves when it loads a page, and its assets come from the version of that page.
+ * A client that keeps no cookies is a new user with each request.
  */
 import { token } from '../../../base/haproxy/syntax.ts';
-import { SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
+import { CLIENT_GROUPS, SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
+import { keyLines } from '../../../protocol/user-key.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
 import { PREVIEW_MARK } from '../../../protocol/preview.ts';
@@ -17,6 +19,7 @@ const USER_COOKIE = 'holdfast.user';
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
 const isSet = (name: string): string => `{ var(txn.${name}) -m found }`;
 const IS_NEW = isSet('canary');
+const HAS_USER = `{ req.cook(${USER_COOKIE}) -m found }`;
 
 /** Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Elsewhere the other headers and the path must do. */
 const KIND_LINES = [
@@ -42,7 +45,10 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
   const canary = split?.canary;
   if (canary === undefined) return [];
   return [
-    ...(stateful === undefined ? userLines(service, canary) : []),
+    `  http-request set-var(txn.group) int(${CLIENT_GROUPS})`,
+    ...(stateful === undefined
+      ? userLines(service, canary)
+      : [`${groupLine(keyLines(stateful.key).key)} unless ${isSet('assigned')}`]),
     ...(canary.failures === undefined ? [] : canary.instances).map(
       (name) =>
         `  http-response deny deny_status 500 if METH_GET { srv_name -m str ${token(name, 'instance')} } { rand(100) lt ${canary.failures} }`,
@@ -55,26 +61,40 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
   ];
 }
 
+/** A request without this key stays in the group that it has. */
+function groupLine(key: string): string {
+  return `  http-request set-var(txn.group) ${key},xxh32,mod(${CLIENT_GROUPS})`;
+}
+
 function userLines(service: string, { instances, share, id, userHeader }: CanarySpec): string[] {
-  const key =
-    userHeader === undefined ? `req.cook(${USER_COOKIE})` : `req.fhdr(${token(userHeader, 'header')})`;
-  const isDue =
-    slotsOfShare(share) === SLOTS
-      ? 'TRUE'
-      : `{ ${key},xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
+  const isLastStep = slotsOfShare(share) === SLOTS;
+  const isDue = isLastStep ? 'TRUE' : `{ var(txn.key),xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
   const choose = `  http-request set-var(txn.canary) rand(${Math.max(1, instances.length)}) if`;
-  if (userHeader !== undefined) return [`${choose} ${isDue}`];
   const cookie = `holdfast.${service}.version`;
   const [oldPage, newPage, newData] = ['old', `${token(id, 'canary')}.page`, id];
   const has = (...values: readonly string[]): string => `{ req.cook(${cookie}) -m str ${values.join(' ')} }`;
   const [page, asset, moved] = [isSet('page'), isSet('asset'), has(newPage, newData)];
+  const header = userHeader === undefined ? undefined : `req.fhdr(${token(userHeader, 'header')})`;
+  const unnamed = header === undefined ? '' : ` !{ ${header} -m found }`;
   // The next worker sets the cookies of a request that is forwarded to it.
   const record = (variable: string, value: string, condition: string): string =>
-    `  http-request set-var(txn.${variable}) ${value} if ${condition} !${asset} !${HAS_SUCCESSOR}`;
+    `  http-request set-var(txn.${variable}) ${value} if ${condition}${unnamed} !${asset} !${HAS_SUCCESSOR}`;
   return [
     ...KIND_LINES,
+    record('user', 'uuid', `!${HAS_USER}`),
+    ...[`req.cook(${USER_COOKIE})`, ...(header === undefined ? [] : [header])].map(
+      (key) => `  http-request set-var(txn.key) ${key}`,
+    ),
+    groupLine('var(txn.key)'),
+    '  http-request set-var(txn.key) var(txn.user)',
+    ...(isLastStep ? [`${choose} !${HAS_USER}`] : unknownAssetLines(share, choose)),
     `${choose} ${has(newPage)} || !${asset} ${moved} || ${page} ${isDue} || !${asset} !${has(oldPage)} ${isDue}`,
-    record('user', 'uuid', `!{ req.cook(${USER_COOKIE}) -m found }`),
+    ...(header === undefined
+      ? []
+      : [
+          `  http-request unset-var(txn.canary) if { ${header} -m found }`,
+          `${choose} { ${header} -m found } ${isDue}`,
+        ]),
     record('version', `str(${newData})`, `${IS_NEW} !${moved}`),
     record('version', `str(${newPage})`, `${IS_NEW} ${page} !${has(newPage)}`),
     record('version', `str(${oldPage})`, `!${IS_NEW} ${page} !${has(oldPage)}`),
@@ -82,6 +102,24 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
     `  http-response add-header Set-Cookie '${cookie}=%[var(txn.version)]; ${ATTRIBUTES}' if ${isSet('version')}`,
     // A shared cache must give neither a cookie nor the new version's pages to other users.
     `  http-response add-header Cache-Control private if ${isSet('user')} || ${isSet('version')} || ${IS_NEW} !${asset}`,
+  ];
+}
+
+/**
+ * An asset without a cookie goes to the old version, because its page may be older than the canary. It may also belong to a new
+ * page in a browser that refuses cookies, so after a 404 the browser is sent to the new version. That request is not counted.
+ */
+function unknownAssetLines(share: number, choose: string): string[] {
+  if (share === 0) return [];
+  const [marker, unknown] = ['holdfast-version=new', `${isSet('asset')} !${isSet('key')}`];
+  const isRetry = `{ query -m end ${marker} }`;
+  return [
+    // The group without a key must only have requests that are divided at random.
+    `${groupLine('uuid')} if ${unknown}`,
+    `${choose} ${unknown} ${isRetry}`,
+    `  http-request unset-var(txn.began) if ${isRetry}`,
+    `  http-request set-var-fmt(txn.retry) ?%[query]&${marker} if ${unknown} !${isRetry} { req.fhdr(referer) -m found }`,
+    `  http-response redirect code 307 location %[var(txn.retry)] if { status 404 } ${isSet('retry')}`,
   ];
 }
 

@@ -1,12 +1,10 @@
 /**
  * The canaries phase moves each canary through its steps, on both platforms. The canaries of one release are aborted
- * together, and none gets all users before the others are ready for that.
+ * together, and none gets all users, or loses its old instances, before the others are ready for that.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Service } from '../../app/model.ts';
-import { withCanaries } from '../../platform/canary-routing.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
-import type { CanaryStep } from '../../platform/step.ts';
 import {
   ALL_USERS,
   canaryOf,
@@ -16,14 +14,17 @@ import {
   revised,
   versionOf,
   withdrawn,
+  withoutEnded,
   type Canary,
   belongsToRevision,
-  type RolloutRequest,
 } from '../../scaling/canary/canary.ts';
-import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
+import { afterVerdict, verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { asksForDrill, drillCanary, drillVerdict, isAwaited } from '../../scaling/canary/drill-canary.ts';
+import { servingOf, withServing } from '../../release/serving.ts';
+import type { ReleaseStep } from '../../release/state.ts';
+import type { RolloutRequest } from '../../scaling/rollout-request.ts';
 
 export interface JudgedCanary {
   readonly service: Service;
@@ -32,10 +33,13 @@ export interface JudgedCanary {
   readonly verdict: Verdict | undefined;
 }
 
-export function planCanaries(input: PhaseInput): PhasePlan<CanaryStep> {
+export function planCanaries(input: PhaseInput): PhasePlan<ReleaseStep> {
   const judged = judgeCanaries(input);
   const planned = judged.map((one) => ({ ...one, next: nextState(one, input) }));
   const canaries = {
+    ...Object.fromEntries(
+      Object.entries(input.desired.canaries ?? {}).filter(([, { hasEnded }]) => hasEnded),
+    ),
     ...Object.fromEntries(
       planned.flatMap(({ service, next }) => (next === undefined ? [] : [[service.name, next] as const])),
     ),
@@ -67,7 +71,7 @@ function begunDrill(input: PhaseInput): Record<string, Canary> {
     input.desired,
     input.observed,
   ];
-  if (active !== latest || active !== accepted || Object.keys(canaries).length > 0) return {};
+  if (active !== latest || active !== accepted || Object.keys(withoutEnded(canaries)).length > 0) return {};
   const drills = latest.app.services.flatMap(({ name, rollout }) => {
     const request = requestFor(name, input);
     if (rollout === undefined || !asksForDrill(request, now)) return [];
@@ -85,24 +89,22 @@ function decide(facts: CanaryFacts, now: number): Verdict {
 export function describeCanary({ service, canary, verdict }: JudgedCanary): string {
   if (isRolledBack(canary) || verdict?.kind === 'abort')
     return `its canary was rolled back: ${(verdict ?? canary).reason}`;
-  if (canary.phase === 'promoted') return 'the new version has all users';
+  if (canary.phase === 'promoted')
+    return `the new version has all users${verdict === undefined ? '' : `: ${verdict.reason}`}`;
   const advice = verdict?.kind === 'pause' ? `. To continue: holdfast rollout promote ${service.name}` : '';
   return `canary at ${canary.share} %${verdict === undefined ? '' : `: ${verdict.reason}`}${advice}`;
 }
 
 export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
   const judged = (input.desired.active?.app.services ?? []).flatMap((service) => {
-    const canary = canaryOf(input.desired.canaries, service.name);
+    const canary = canaryOf(withoutEnded(input.desired.canaries), service.name);
     const facts = canary && factsOf(service, canary, input);
     return canary === undefined
       ? []
       : [{ service, canary, verdict: facts && decide(facts, input.observed.now) }];
   });
   const running = judged.filter(({ verdict }) => verdict !== undefined);
-  const reachesAll = ({ canary, verdict }: JudgedCanary): boolean =>
-    (verdict?.kind === 'advance' ? verdict.to : canary).share === ALL_USERS;
   const failed = running.find(({ verdict }) => verdict?.kind === 'abort');
-  const behind = running.find((one) => !reachesAll(one));
   return judged.map((one) => {
     if (one.verdict === undefined || one.verdict.kind === 'abort') return one;
     if (failed !== undefined)
@@ -113,10 +115,17 @@ export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
           reason: `in ${failed.service.name}, ${failed.verdict?.reason}`,
         },
       };
-    return behind !== undefined && reachesAll(one)
+    const behind = running.find((other) => milestoneOf(other) < milestoneOf(one));
+    return behind !== undefined && one.verdict.kind === 'advance'
       ? { ...one, verdict: { kind: 'wait', reason: `waits for the canary of ${behind.service.name}` } }
       : one;
   });
+}
+
+/** Returns 1 for a canary that has or is about to get all users, and 2 if it has passed that step too. */
+function milestoneOf({ canary, verdict }: JudgedCanary): number {
+  const { phase, share } = verdict?.kind === 'advance' ? verdict.to : canary;
+  return Number(share === ALL_USERS) + Number(phase === 'promoted');
 }
 
 /** Returns undefined for a canary that is not under way, or that is about to start again. */
@@ -147,35 +156,25 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
     evidence: input.evidence?.get(name),
     request: requestFor(name, input),
     isRouted:
-      structure === withCanaries(desired.active, desired.canaries).structure &&
+      structure === withServing(desired.active, servingOf(desired)).structure &&
       lacks.length === 0 &&
       fresh.every(isServed),
-    ...readinessOf(service, fresh, input),
+    unready: lackOf(service, fresh, input),
     hasNewerSessions: Math.max(...formats(fresh)) > Math.min(...formats(stable)),
   };
 }
 
-function readinessOf(
+function lackOf(
   service: Service,
   instances: readonly InstanceObservation[],
-  input: PhaseInput,
-): Pick<CanaryFacts, 'unready' | 'failure'> {
-  const count = instanceCount(service, input.desired.scale);
+  { desired }: PhaseInput,
+): string | undefined {
+  const count = instanceCount(service, desired.scale);
   const ready = instances.filter(
     ({ state, session }) =>
       state === 'ready' && (service.stateful?.handoff !== true || (session?.answer?.epoch ?? 0) > 0),
   );
-  // On a cluster, the release phase rolls back a version that does not start.
-  const mayFail = input.observed.rollouts === undefined && hasDatabase(input);
-  const failed = instances.find(({ failed, state }) => mayFail && failed && state !== 'ready');
-  return {
-    unready: ready.length < count ? `${ready.length} of ${count} ready` : undefined,
-    failure: failed && `the new version does not start: ${failed.id}: ${failed.problem ?? failed.state}`,
-  };
-}
-
-export function hasDatabase({ observed }: PhaseInput): boolean {
-  return ['none', 'ready'].includes(observed.database.state);
+  return ready.length < count ? `${ready.length} of ${count} ready` : undefined;
 }
 
 /** Returns a version's instances, without those that are being removed. */
@@ -215,21 +214,25 @@ function nextState(
     stableIds: ids('stable'),
     canaryIds: ids('canary'),
     servingIds: ids('canary', isServer),
+    ...(canary.hasFailed && { rejectedIds: rejectedIds(name, canary, input) }),
   };
-  if (verdict !== undefined) return following(next, verdict, now);
-  return isOver(next, revision, input) && !isAwaited(next, requestFor(name, input), now) ? undefined : next;
+  if (verdict !== undefined) return afterVerdict(next, verdict, now);
+  if (!isOver(next, revision, input) || isAwaited(next, requestFor(name, input), now)) return next;
+  return ended(next, revision);
 }
 
-function following(canary: Canary, verdict: Verdict, now: number): Canary {
-  if (verdict.kind === 'advance') return { ...canary, ...verdict.to, since: now };
-  if (verdict.kind !== 'abort') return canary;
-  return {
-    ...canary,
-    phase: canary.isDrill ? 'withdrawn' : 'aborted',
-    share: 0,
-    since: now,
-    reason: verdict.reason,
-  };
+function ended(canary: Canary, active: string): Canary | undefined {
+  return canary.phase === 'promoted' && canary.revision === active
+    ? { ...canary, hasEnded: true }
+    : undefined;
+}
+
+/** These include the draining instances, whose users would otherwise stay. */
+function rejectedIds(name: string, canary: Canary, { observed }: PhaseInput): string[] {
+  return observed.instances
+    .filter((one) => one.service === name && one.state !== 'dead' && versionOf(canary, one) === 'canary')
+    .map(({ id }) => id)
+    .toSorted();
 }
 
 /** A changed secret changes the revision without a release. */
