@@ -22,6 +22,8 @@ export interface ManagedDatabase {
   readonly isMultiPrimary?: true;
   /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
   readonly failoverTimeout?: number;
+  /** How long a statement waits for a primary, in ms, if the file sets it. */
+  readonly primaryWait?: number;
   /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
   readonly verify?: string;
   /** The untested MariaDB series to which the data may be converted, such as `12.3`. */

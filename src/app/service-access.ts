@@ -12,6 +12,15 @@ export function servicesWithAccount({ services }: Pick<App, 'services'>): Servic
   return services.filter(hasDatabaseAccount);
 }
 
+/** The default of `database.primaryWait`, in ms. */
+export const PRIMARY_WAIT = 30_000;
+
+/** Returns whether a service reaches the database through the SQL proxy. */
+export function hasSqlProxy({ database }: Pick<App, 'database'>, service: Service): boolean {
+  const isManaged = database !== undefined && database.topology !== 'external';
+  return isManaged && hasDatabaseAccount(service) && service.databaseProxy !== false;
+}
+
 /** The ledger is the database's data too, so a service without an account has to ask for it. */
 export function ledgerAccessOf({ ledgerAccess, databaseAccount }: Service): LedgerAccessLevel {
   return ledgerAccess ?? (databaseAccount === false ? 'none' : 'append');

@@ -154,6 +154,8 @@ export interface Service {
   readonly isWorker?: true;
   /** Set if the service has no access to the database. */
   readonly databaseAccount?: false;
+  /** Set if the service connects to the database without the SQL proxy. */
+  readonly databaseProxy?: false;
   /** `ledgerAccessOf` knows the default. */
   readonly ledgerAccess?: 'none' | 'append' | 'erase';
   /** Set if the service uses the migrator's account instead of its own. */

@@ -87,6 +87,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): 
     ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
     ...defined({
       failoverTimeout,
+      primaryWait: server.primaryWait,
       verify: server.verify,
       upgradeTo: server.upgradeTo,
       zones: server.zones,

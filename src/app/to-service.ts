@@ -47,9 +47,15 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
   };
 }
 
-function toAccess({ databaseAccount, changesSchema, ledgerAccess }: ServiceInFile): Partial<Service> {
+function toAccess({
+  databaseAccount,
+  databaseProxy,
+  changesSchema,
+  ledgerAccess,
+}: ServiceInFile): Partial<Service> {
   return {
     ...(databaseAccount === false ? { databaseAccount } : {}),
+    ...(databaseProxy === false ? { databaseProxy } : {}),
     ...(changesSchema ? { changesSchema } : {}),
     ...defined({ ledgerAccess }),
   };

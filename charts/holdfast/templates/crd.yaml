@@ -484,6 +484,9 @@ spec:
                       databaseAccount:
                         type: boolean
                         description: With false, the service gets no database account and no DATABASE_ variables.
+                      databaseProxy:
+                        type: boolean
+                        description: With false, the service gets no SQL proxy, and a change of the primary closes its connections.
                       ledgerAccess:
                         type: string
                         enum:
@@ -1077,6 +1080,10 @@ spec:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
                       description: How long the primary may be unresponsive before a failover, by default 2s.
+                    primaryWait:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How long a statement waits in the SQL proxy while there is no primary, by default 30s.
                     verify:
                       type: string
                       pattern: ^(never|@[a-z]+|\S+([ \t]+\S+){4})$

@@ -72,6 +72,9 @@ export const database = group('topology and more', {
   failoverTimeout: durationWithin('1s', '60s', '2s')
     .optional()
     .describe('How long the primary may be unresponsive before a failover, by default 2s.'),
+  primaryWait: durationWithin('1s', '1h', '30s')
+    .optional()
+    .describe('How long a statement waits in the SQL proxy while there is no primary, by default 30s.'),
   verify: cronScheduleOrNever('a cron schedule in UTC such as "0 3 * * 0", or never')
     .optional()
     .describe(

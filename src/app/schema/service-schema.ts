@@ -232,6 +232,11 @@ export const service = group('run, image and more', {
   databaseAccount: trueOrFalse
     .optional()
     .describe('With false, the service gets no database account and no DATABASE_ variables.'),
+  databaseProxy: trueOrFalse
+    .optional()
+    .describe(
+      'With false, the service gets no SQL proxy, and a change of the primary closes its connections.',
+    ),
   ledgerAccess: z
     .enum(['none', 'append', 'erase'], { error: 'none, append or erase' })
     .optional()

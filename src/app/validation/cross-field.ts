@@ -231,6 +231,7 @@ const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout', 
 const MANAGED_SERVER_KEYS = [
   ...SEVERAL_SERVER_KEYS,
   'writers',
+  'primaryWait',
   'name',
   'memory',
   'settings',

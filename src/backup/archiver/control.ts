@@ -1,9 +1,6 @@
 /** The control socket of the backup process. Only its own user can open it. */
-import { once } from 'node:events';
-import { chmod, rm } from 'node:fs/promises';
-import { createServer } from 'node:http';
 import { client, type Remote } from '../../base/calls/client.ts';
-import { httpListener, overHttp } from '../../base/calls/http.ts';
+import { listenOnSocket, overHttp } from '../../base/calls/http.ts';
 import { only, serve } from '../../base/calls/serve.ts';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import type { Base } from '../archive/format.ts';
@@ -42,11 +39,7 @@ export class NoBackupProcess extends OperationError {}
 
 export async function serveControl(service: Controlled, socket: string): Promise<Disposable> {
   const site = service.site?.bind(service) ?? (() => Promise.reject(new UserError(NO_SITE)));
-  const server = createServer(httpListener(serve({ ...only(service, METHODS), site })));
-  await rm(socket, { force: true });
-  await once(server.listen(socket), 'listening');
-  await chmod(socket, 0o600);
-  return { [Symbol.dispose]: () => server.close().closeAllConnections() };
+  return listenOnSocket(serve({ ...only(service, METHODS), site }), socket);
 }
 
 export function backupProcess({

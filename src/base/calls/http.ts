@@ -1,5 +1,7 @@
 /** Carries each call in one HTTP request, over a Unix socket or TLS. */
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
+import { once } from 'node:events';
+import { chmod, rm } from 'node:fs/promises';
+import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { messageOf, OperationError } from '../errors.ts';
 import { sendRequest, type HttpRequest } from '../http-request.ts';
@@ -17,6 +19,15 @@ export function httpListener(server: Server): (request: IncomingMessage, respons
       else response.writeHead(error instanceof OtherRelease ? 404 : 400).end(messageOf(error));
     });
   };
+}
+
+/** Serves calls to the socket's owner only. Until the socket has its mode, that of its folder must protect it. */
+export async function listenOnSocket(calls: Server, socket: string): Promise<Disposable> {
+  const server = createServer(httpListener(calls));
+  await rm(socket, { force: true });
+  await once(server.listen(socket), 'listening');
+  await chmod(socket, 0o600);
+  return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }
 
 export interface HttpTransport extends HttpRequest {

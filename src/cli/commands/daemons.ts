@@ -19,6 +19,9 @@ export function addDaemons(addCommand: AddCommand): void {
   add('agent', 'run and supervise a database server', async (c) =>
     (await withSmallHeap(import('../../daemon/agent.ts'))).agent(c),
   );
+  add('sql-proxy', "keep the services' database connections open, on a machine", async (c) =>
+    (await withSmallHeap(import('../../daemon/sql-proxy.ts'))).sqlProxy(c),
+  );
   add('drain', "delay a pod's shutdown until its users have left, as a sidecar", async (c) =>
     (await withSmallHeap(import('../../daemon/drain/main.ts'))).drain(c),
   );

@@ -1,7 +1,7 @@
 /** Collects the metrics of every component of an application on this machine. */
 import { join } from 'node:path';
 import { OperationError } from '../../base/errors.ts';
-import { exposition } from '../../base/metrics/exposition.ts';
+import { exposition, SOURCE_TIMEOUT } from '../../base/metrics/exposition.ts';
 import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
 import { readMetrics } from '../../base/metrics/read-metrics.ts';
 import { storedPassword } from '../../client/machine/database.ts';
@@ -10,10 +10,12 @@ import { statusMetrics } from '../../controller/status-metrics.ts';
 import { adminUser } from '../../database/accounts.ts';
 import { serverMetrics } from '../../database/metrics/server-metrics.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { DATABASE, LEDGER, ROUTER } from '../../platform/machine/processes/process-record.ts';
+import { DATABASE, LEDGER, ROUTER, SQL_PROXY } from '../../platform/machine/processes/process-record.ts';
 import { type StateFolder, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
+import { proxyMetrics } from '../../database/proxy/proxy-metrics.ts';
+import { sqlProxyControl } from '../../platform/machine/database/sql-proxy-control.ts';
 
 export interface MeasuredController {
   status(): Status | undefined;
@@ -45,9 +47,16 @@ export async function machineMetrics(
       labels: { ...labels, member: id },
       read: () => (topology === 'single' ? singleServerMetrics(state) : fromProcess(id, 'sessionPort')),
     })),
+    ...(running.some(({ record }) => record.id === SQL_PROXY)
+      ? [{ id: SQL_PROXY, labels, read: () => sqlProxyMetrics(state) }]
+      : []),
     ...(status.ledger ? [{ id: LEDGER, labels, read: () => fromProcess(LEDGER, 'port') }] : []),
   ];
   return gatherMetrics(sources, labels);
+}
+
+async function sqlProxyMetrics(state: StateFolder): Promise<string> {
+  return exposition(proxyMetrics(await sqlProxyControl(state, AbortSignal.timeout(SOURCE_TIMEOUT)).counts()));
 }
 
 /** A single server has no agent, so the controller queries it. */

@@ -13,6 +13,8 @@ async function request(
 ): Promise<{ status: number; text: string }> {
   const response = await agentApi({
     member: undefined,
+    news: undefined,
+    applicationAccounts: () => [MIGRATOR],
     state: () => Promise.resolve(state),
     metrics: () => Promise.resolve(''),
     mayWatch: (proof) => provesWatch(proof, MIGRATOR),

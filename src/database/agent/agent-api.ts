@@ -30,6 +30,8 @@ import {
   type CheckResult,
   type ProxyCheck,
 } from './proxy-checks.ts';
+import { NEWS_PATH } from '../proxy/routing/news.ts';
+import { serveNews } from '../proxy/routing/remote-news.ts';
 
 const ONLY_MEMBERS = 'only for members of this database';
 
@@ -58,6 +60,7 @@ const MAX_CALL_BYTES = 16 * 1024;
  * - `/ready` succeeds when MariaDB responds and has its accounts.
  * - `/state` returns an AgentState as JSON, and `/metrics` returns Prometheus metrics.
  * - `POST /watch?for=MS` returns a DatabaseUse, for `holdfast capacity`.
+ * - `POST /news` serves an SQL proxy that knows the password of a service or the migrator.
  *
  * A member also serves:
  * - `/primary`, `/writer` (with `writers: all`) and `/replica?behind=SECONDS`, which return 200 while it should get such connections.
@@ -71,7 +74,10 @@ const MAX_CALL_BYTES = 16 * 1024;
  * @param self this member's id
  */
 export function agentApi(
-  agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics' | 'mayWatch' | 'watch'>,
+  agent: Pick<
+    DatabaseAgent,
+    'state' | 'member' | 'metrics' | 'mayWatch' | 'watch' | 'news' | 'applicationAccounts'
+  >,
   self?: string,
   backup?: BackupServer,
 ): AgentApi {
@@ -149,6 +155,11 @@ export function agentApi(
     const use = await agent.watch(ms);
     return use === undefined ? c.text('its server does not respond', 503) : c.json(use);
   });
+  api.post(NEWS_PATH, (c) => {
+    if (agent.news === undefined) return c.text('it is starting', 503, { connection: 'close' });
+    serveNews(agent.news, agent.applicationAccounts(), c.env.incoming, c.env.outgoing);
+    return RESPONSE_ALREADY_SENT;
+  });
   api.get('/state', async (c) => c.json(await state()));
   return api;
 }
@@ -188,7 +199,8 @@ export async function serveAgentApi(
   { fetch }: AgentApi,
   { port, host, certificate, check }: AgentApiOptions,
 ): Promise<AgentListener> {
-  const plain = createAdaptorServer({ fetch }) as Server;
+  // The request of an SQL proxy lasts for as long as both run.
+  const plain = createAdaptorServer({ fetch, serverOptions: { requestTimeout: 0 } }) as Server;
   const shortcut = (request: string, from: string): Promise<string> | undefined => {
     const found = parseCheck(request, from);
     return found && check(found).then(checkResponse);

@@ -43,6 +43,8 @@ import { differs } from '../verify/comparison-record.ts';
 import { requireCloneRoom } from '../verify/clone-room.ts';
 import { MemberComparison } from '../verify/member-comparison.ts';
 import { OwnRepair } from '../verify/own-repair.ts';
+import { MemberNews } from './member-news.ts';
+import { replicaAccess } from './proxy-checks.ts';
 
 const SESSION_TIMEOUT = 10_000;
 /** A comparison reads a table without a key in one statement, which may take this many ms. */
@@ -73,6 +75,7 @@ export class AgentMember {
   readonly logins: MemberAuth;
   readonly events: EventKeeper;
   readonly comparison: MemberComparison;
+  readonly news: MemberNews;
   readonly #deps: AgentMemberDependencies;
   readonly #admin = liveAccount(() => this.#accounts.admin);
   readonly #cloneTarget: CloneTarget;
@@ -160,7 +163,21 @@ export class AgentMember {
       stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
       send: (id, request, signal) => this.peers.compare(id, request, signal),
     });
+    this.news = this.#newNews();
     this.#lifecycle = this.#newLifecycle();
+  }
+
+  #newNews(): MemberNews {
+    return new MemberNews({
+      ...this.#deps.membership,
+      member: () => this.#lifecycle.member,
+      keeper: () => this.#lifecycle.keeper,
+      members: () => this.peers.all,
+      coWriter: () => this.coWriter,
+      checkReplica: () => replicaAccess(this),
+      runId: () => (this.#server.isRunning ? this.#server.lastStart?.runId : undefined),
+      clock,
+    });
   }
 
   #newRepair(): OwnRepair {
@@ -195,6 +212,7 @@ export class AgentMember {
       others: this.peers.others,
       admin: this.#admin,
       server: this.#server,
+      clients: this.news.feed,
       stopServer: () => supervisor.stop(settings.graceMs, new AbortController().signal),
       fetchState: (member) => this.peers.fetchState(member),
       newKeeper: (generation) =>
@@ -230,7 +248,8 @@ export class AgentMember {
       watchExit: ({ id }, signal) => watchExit(this.peers.of(id), signal),
       agreement: (id) => this.comparison.agreement(id),
       hasUncomparedValues: (session) => this.comparison.own.hasUncomparedValues(session),
-      withdrawn: () => this.proxies.withdrawn(),
+      clients: this.news.feed,
+      withdrawn: async () => void (await Promise.all([this.proxies.withdrawn(), this.news.feed.withdrawn()])),
       clock,
       log,
     };
@@ -332,6 +351,7 @@ export class AgentMember {
     const stopped = new AbortController();
     void this.events.run(stopped.signal);
     void this.comparison.run(stopped.signal);
+    void this.news.run(stopped.signal);
     await this.#lifecycle.run().finally(() => stopped.abort());
     this.#repair.abandon('its agent stops');
   }

@@ -12,7 +12,7 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
-import type { DatabaseAccounts } from '../accounts.ts';
+import type { Account, DatabaseAccounts } from '../accounts.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
@@ -45,6 +45,7 @@ import type { AgentState } from './agent-state.ts';
 import { asOwner, lockFolder, makeFolder } from './data-volume.ts';
 import { runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
+import { singleServerFeed, type NewsFeed } from '../proxy/routing/news-feed.ts';
 
 /** How long to wait for another agent's server to release the lock, in seconds. */
 const lockWaitSeconds = 60;
@@ -74,6 +75,7 @@ export class DatabaseAgent {
   #member: AgentMember | undefined;
   /** Only a single server has a guard. */
   #guard: DataGuard | undefined;
+  #singleNews: NewsFeed | undefined;
   #lacksRecord = false;
   #lastLogged = '';
 
@@ -137,6 +139,18 @@ export class DatabaseAgent {
     });
   }
 
+  /** The news for the SQL proxies, once the agent manages its server. */
+  get news(): NewsFeed | undefined {
+    return this.#member?.news.feed ?? this.#singleNews;
+  }
+
+  /** The accounts whose SQL proxies may follow the news. */
+  applicationAccounts(): Account[] {
+    const { database, accountsFolder } = this.#deps.settings;
+    const { migrator, services } = parseAccounts(database, readAccountFiles(accountsFolder));
+    return [migrator, ...services];
+  }
+
   get #socketPath(): string {
     return join(this.#deps.settings.scratchFolder, 'mariadb.sock');
   }
@@ -170,7 +184,10 @@ export class DatabaseAgent {
       desired: () => this.#desiredServer(),
       beforeStart: async () => this.#guard?.beforeStart(),
       clock,
-      onChange: () => this.#logState(),
+      onChange: () => {
+        this.#logState();
+        this.#singleNews?.publish();
+      },
       signal,
     });
     [this.#child, this.#server] = [child, server];
@@ -275,6 +292,12 @@ export class DatabaseAgent {
       query: (sql) => server.query(sql),
     });
     this.#guard = guard;
+    // Sessions find out by themselves when the server has exited, and a slow one is no reason to cut them.
+    const news = singleServerFeed(
+      () => ({ port: settings.port, access: this.#observe().state === 'ready' ? 'open' : 'full' }),
+      () => performance.now(),
+    );
+    this.#singleNews = news;
     void this.#keepPolling(guard);
     while (!signal.aborted) {
       await swapInRestore(settings.dataFolder);
@@ -285,6 +308,7 @@ export class DatabaseAgent {
       this.#logState();
       await sleep(this.#observe().startsIn ?? 0, signal);
     }
+    await news.drainServer();
   }
 
   async #keepPolling(guard: DataGuard): Promise<void> {

@@ -22,6 +22,7 @@ import {
   type MemberPhase,
   type PhaseResult,
 } from './member-phase.ts';
+import type { NewsFeed } from '../proxy/routing/news-feed.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -48,6 +49,7 @@ export interface LifecycleDependencies extends Pick<
   readonly desired: SeveralServers;
   readonly isArchived: boolean;
   readonly server: Pick<MemberServer, 'connect' | 'kill'>;
+  readonly clients: Pick<NewsFeed, 'drainServer' | 'resume'>;
   readonly stopServer: () => Promise<void>;
   readonly newKeeper: (generation: Generation) => LeaseKeeper;
   readonly newMember: (topology: SeveralServers, keeper: LeaseKeeper) => ClusterMember;
@@ -129,6 +131,7 @@ export class MemberLifecycle {
     if (!this.member.acceptsWrites && this.generation.topology === 'replication') await this.#resign();
     // A standby may have been promoted while it tried to resign.
     if (this.member.acceptsWrites) await this.#switchOver();
+    await this.#deps.clients.drainServer();
     await this.#stopMember();
     await this.member.prepareStop?.().catch((error: unknown) => log(messageOf(error), 'warn'));
   }
@@ -144,7 +147,7 @@ export class MemberLifecycle {
   }
 
   async #work(phase: MemberPhase): Promise<PhaseResult | void> {
-    const { abandonRestore, newKeeper, newMember, log } = this.#deps;
+    const { abandonRestore, newKeeper, newMember, clients, log } = this.#deps;
     switch (phase.kind) {
       case 'running':
         return this.#observe(phase.pause);
@@ -154,15 +157,18 @@ export class MemberLifecycle {
         log('abandons a restore: it is no longer the primary', 'warn');
         return abandonRestore();
       case 'committing':
+        await clients.drainServer();
         await this.#stopMember();
         return this.#commit(phase.change).catch((error: unknown) => this.#giveUp(phase.change, error));
       case 'stopping':
+        await clients.drainServer();
         return this.#stop();
       case 'swapping':
         return this.#swap();
       case 'starting':
         this.keeper = newKeeper(phase.generation);
         this.member = newMember(phase.generation.topology, this.keeper);
+        clients.resume();
         return this.#runMember();
       case 'exiting':
     }

@@ -38,6 +38,8 @@ async function agent(t: TestContext, { self, certificate, problem = PROBLEM }: A
     metrics: unused,
     mayWatch: unused,
     watch: unused,
+    news: undefined,
+    applicationAccounts: unused,
   };
   const port = await freePort();
   const server = await serveAgentApi(agentApi(parts, self), {

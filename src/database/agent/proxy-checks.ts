@@ -3,8 +3,10 @@
  * takes several times as long for one as the socket does. So a check that arrives in one piece is answered on the
  * socket, and the API's routes serve all others with the same function.
  */
-import type { MemberState } from '../cluster/member.ts';
-import type { AgentMember } from './agent-member.ts';
+import type { CoWriterHealth, MemberState } from '../cluster/member.ts';
+import { MAX_READ_LAG } from '../cluster/proxy-config.ts';
+import type { Access } from '../proxy/routing/news.ts';
+import type { ProxyRoutes } from './proxy-routes.ts';
 
 export const CHECK_PATHS = ['/primary', '/writer', '/replica'] as const;
 export const STATE_HEADER = 'x-haproxy-server-state';
@@ -22,17 +24,17 @@ export interface ProxyCheck {
 /** After a 404 the proxy sends no new connections, but keeps the open ones. */
 export type CheckResult = readonly [text: string, status: 200 | 404 | 503];
 
-export type CheckedMember = Pick<
-  AgentMember,
-  | 'untilPrimary'
-  | 'whileResting'
-  | 'acceptsWrites'
-  | 'proxies'
-  | 'coWriter'
-  | 'differs'
-  | 'recentState'
-  | 'noteLag'
->;
+/** See agent-member.ts. */
+export interface CheckedMember {
+  readonly acceptsWrites: boolean;
+  readonly coWriter: CoWriterHealth;
+  readonly differs: boolean;
+  readonly proxies: ProxyRoutes;
+  untilPrimary(): Promise<void>;
+  whileResting(): Promise<void>;
+  recentState(): Promise<MemberState>;
+  noteLag(isBehind: boolean): number;
+}
 
 const NO: CheckResult = ['no', 503];
 /**
@@ -74,6 +76,13 @@ async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<C
   if (check.serverState?.startsWith(member.acceptsWrites ? 'DOWN;' : 'UP;') === true)
     await member.whileResting();
   return replicaResult(member, await member.recentState(), Number(check.behind ?? Number.MAX_VALUE));
+}
+
+/** Returns what the member offers the SQL proxies' reads. Their sessions can leave a replica that lags without being cut. */
+export async function replicaAccess(member: CheckedMember): Promise<Access> {
+  const [text, status] = replicaResult(member, await member.recentState(), MAX_READ_LAG);
+  if (status === 503) return text === 'behind' ? 'draining' : 'closed';
+  return status === 200 ? 'open' : 'full';
 }
 
 /** @param most the largest acceptable lag in seconds */

@@ -95,6 +95,8 @@ export type CoWriterHealth = 'up' | 'draining' | 'down';
 export interface ClusterMember {
   /** Whether the proxies should route writes here. */
   readonly acceptsWrites: boolean;
+  /** Whether another member may take over as soon as this one's lease has expired. */
+  readonly isFencedByLease?: boolean;
   /** With `writers: all`, whether the proxies should give it new connections, leave it its open ones, or cut them. */
   readonly coWriter?: CoWriterHealth;
   /** Whether its data is verified, so that other members may clone it. */

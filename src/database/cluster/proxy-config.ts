@@ -32,7 +32,7 @@ export interface ProxySpec {
 }
 
 /** The maximum lag of a replica that serves reads, in seconds. */
-const MAX_READ_LAG = 10;
+export const MAX_READ_LAG = 10;
 
 /** How often each backend checks its servers. A replica may be behind anyway, so it is checked less often. */
 const INTERVALS = {

@@ -1,12 +1,13 @@
 /**
  * Makes a primary read-only for a switchover. Setting `read_only` waits for every running write and blocks all new ones
  * meanwhile. So the switchover first waits for long writes to finish, while other writes continue. It also waits until its target
- * is known to have the primary's values.
+ * is known to have the primary's values, and until the SQL proxies have let open transactions finish.
  */
 import { errorNumber } from '../server-error.ts';
 import type { DatabaseLease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerSession } from '../server/server-session.ts';
+import type { ClientDrain } from '../proxy/routing/news-feed.ts';
 
 /** How long a switchover waits for long writes before it gives up, in ms. */
 export const LONG_WRITE_PATIENCE = 45_000;
@@ -33,6 +34,7 @@ export type Agreement =
 
 export interface GateDependencies {
   readonly keeper: LeaseKeeper;
+  readonly clients: ClientDrain;
   /** Returns whether another member has this primary's values. */
   readonly agreement: (server: string) => Promise<Agreement>;
   /** A monotonic clock, in ms. */
@@ -51,6 +53,7 @@ export class SwitchoverGate {
   /** Called when no switchover is requested. */
   reset(): void {
     this.#since = undefined;
+    this.#deps.clients.resumePrimary();
   }
 
   /**
@@ -69,14 +72,22 @@ export class SwitchoverGate {
 
   /**
    * Like `close`, but only if the target has the values of every schema change, including one that `read_only` had to wait for.
+   * It does not wait for the drain, so the caller tries again.
    * @returns whether the server now rejects writes
    */
   async closeFor(target: string, session: ServerSession, lease: DatabaseLease): Promise<boolean> {
     const agrees = async (): Promise<boolean> => (await this.#deps.agreement(target)).kind === 'agrees';
-    if (!(await agrees()) || !(await this.close(session, lease))) return false;
-    if (await agrees().catch(() => false)) return true;
-    await session.run('SET GLOBAL read_only = 0');
-    return false;
+    const { clients } = this.#deps;
+    if (!(await agrees()) || !clients.drainPrimary()) return false;
+    let isClosed = false;
+    try {
+      if (!(await this.close(session, lease))) return false;
+      isClosed = await agrees().catch(() => false);
+      if (!isClosed) await session.run('SET GLOBAL read_only = 0');
+      return isClosed;
+    } finally {
+      if (!isClosed) clients.resumePrimary();
+    }
   }
 
   /**

@@ -317,8 +317,11 @@ export class WriterRole {
   async #closeForSwitchover(target: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { session } = running;
     const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
-    if (!mayClose || !(this.#staysWritable() || (await this.#gate.closeFor(target, session, lease))))
-      return false;
+    if (!mayClose) return false;
+    const isClosed = this.#staysWritable()
+      ? this.#deps.clients.drainPrimary()
+      : await this.#gate.closeFor(target, session, lease);
+    if (!isClosed) return false;
     await this.#close(running);
     return true;
   }

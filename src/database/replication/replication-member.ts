@@ -85,6 +85,10 @@ export class ReplicationMember implements ClusterMember {
     return this.#mayServe && !this.#primary.isClosed;
   }
 
+  get isFencedByLease(): boolean {
+    return this.#deps.keeper.hasStandby;
+  }
+
   get #mayServe(): boolean {
     const { keeper } = this.#deps;
     return this.#isPrimary && (keeper.validFor > 0 || !keeper.hasStandby);

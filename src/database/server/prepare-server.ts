@@ -23,6 +23,7 @@ import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
 import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
+import { resumeProcedureSql } from '../proxy/resume-procedure.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<
@@ -103,16 +104,17 @@ async function prepareBinlog(
 
 /**
  * From 11.4 on, a server without a certificate generates an RSA key at each start, which takes a second of CPU or
- * more, and delays its recovery from a crash. An elliptic-curve key is cheap.
+ * more, and delays its recovery from a crash. An elliptic-curve key is cheap. An older server needs one only to encrypt
+ * connections from other hosts.
  * @returns whether the server has got one
  */
 async function prepareCertificate(
-  { folder, scratch }: ServerLocation,
+  { folder, scratch, bindAddress }: ServerLocation,
   { replication, galera }: DesiredServer,
   version: ServerVersion,
 ): Promise<boolean> {
   const hasGroupCertificate = galera !== undefined || replication !== undefined;
-  if (hasGroupCertificate || compareSeries(version, '11.4') < 0) return false;
+  if (hasGroupCertificate || (bindAddress === undefined && compareSeries(version, '11.4') < 0)) return false;
   await writeFile(serverPaths(folder, scratch).certificate, makeGroupCertificate(), { mode: 0o600 });
   return true;
 }
@@ -138,5 +140,5 @@ export function hostsOf({ bindAddress }: ServerLocation): AccountHosts {
 
 /** Returns the single-line statements, for the administrator, that create Holdfast's stored procedures. */
 export function routinesSql(database: string, hosts: AccountHosts): string[] {
-  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts)];
+  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts), ...resumeProcedureSql(database)];
 }

@@ -95,6 +95,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     migratorUrl,
     migratorReadUrl,
     replicas = [],
+    sqlProxy,
   } = await resolveDatabase({ ...preparation, searchPath, isArchived: backup !== undefined });
   if (preparation.standing === undefined) {
     await refuseEmptyStart(backup, context.state);
@@ -107,7 +108,12 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
   const common = { routerPort: routerPorts.routerPort, ledgerUrls: ledger?.urls, servicePorts };
   const resolved = await Promise.all(
     app.services.map(async (service) => {
-      const endpoints = { ...common, databaseUrl: urls[service.name], readUrl: readUrls[service.name] };
+      const endpoints = {
+        ...common,
+        sqlProxy,
+        databaseUrl: urls[service.name],
+        readUrl: readUrls[service.name],
+      };
       return { service, ...(await serviceEnvironment(app, service, endpoints, context)) };
     }),
   );

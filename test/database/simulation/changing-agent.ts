@@ -11,6 +11,7 @@ import { connectToNode, SLOW_STEP, startNode, take } from './galera-agent.ts';
 import { SimulatedAgent, type AgentSurroundings, type MemberView } from './simulated-agent.ts';
 import { SimulatedData, type Transaction } from './simulated-data.ts';
 import { GaleraNode, type SimulatedGalera } from './simulated-galera.ts';
+import { NO_CLIENTS } from '../proxy/no-clients.ts';
 
 /** The longest durations of a file operation and of a clean shutdown, in ms. */
 const FILE_STEP = 20;
@@ -80,6 +81,7 @@ export class ChangingAgent extends SimulatedAgent {
         kill: () => this.killServer(),
       },
       stopServer: () => this.#shutDown(),
+      clients: NO_CLIENTS,
       newKeeper: (generation) => this.newKeeper(generation),
       newMember: (topology, keeper) => {
         const deps = { ...shared, keeper, fetchState: (member: MemberAddress) => lifecycle.stateOf(member) };

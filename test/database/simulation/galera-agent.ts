@@ -9,6 +9,7 @@ import type { ServerRow, ServerSession } from '../../../src/database/server/serv
 import { SimulatedProcess } from '../../simulation/virtual-time.ts';
 import type { PowerCutParts } from './power-cut.ts';
 import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
+import { NO_CLIENTS } from '../proxy/no-clients.ts';
 
 /** The longest durations of a request, and of a recovery, a start or a clone, in ms. */
 const REQUEST = 6;
@@ -80,6 +81,7 @@ export class GaleraAgent {
       hasExited: async (member) => this.#agentOf(member).server?.isAlive !== true,
       watchExit: async (member) => this.#agentOf(member).server?.ended,
       withdrawn: () => take(this.#about, REQUEST),
+      clients: NO_CLIENTS,
       clock,
       log: (line) => say(`${id}: ${line}`),
     });

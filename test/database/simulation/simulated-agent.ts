@@ -18,6 +18,7 @@ import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
 import { SimulatedSession } from './simulated-session.ts';
 import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
+import { NO_CLIENTS } from '../proxy/no-clients.ts';
 
 /** How long another agent may take to respond, in ms. */
 const ANSWER_TIMEOUT = 300;
@@ -164,6 +165,7 @@ export class SimulatedAgent {
       agreement: async () => ({ kind: 'agrees' }),
       hasUncomparedValues: async () => false,
       withdrawn: () => proxies.withdrawn(),
+      clients: NO_CLIENTS,
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),
     };

@@ -42,17 +42,20 @@ import type { ResolvedMembers } from './member-processes.ts';
 import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
-import { DATABASE } from '../processes/process-record.ts';
+import { DATABASE, SQL_PROXY } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import { FENCE } from '../../../database/site/fence.ts';
+import { MachineSqlProxy, type ResolvedSqlProxy } from './machine-sql-proxy.ts';
 
 /** The database of a resolved application. It contains passwords. */
 export type ResolvedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
-  | ({ readonly topology: 'single'; readonly series: string } & DesiredServer)
-  | ResolvedMembers;
+  | ({ readonly sqlProxy: ResolvedSqlProxy } & (
+      | ({ readonly topology: 'single'; readonly series: string } & DesiredServer)
+      | ResolvedMembers
+    ));
 
 /** The address on which a managed server listens. */
 const HOST = '127.0.0.1';
@@ -79,6 +82,7 @@ export class MachineDatabase {
   /** The servers have yet to confirm the published settings. */
   #isApplying = false;
   readonly #members: MachineMembers;
+  readonly #sqlProxy: MachineSqlProxy;
 
   /**
    * @param onAccepted called when the server starts on restored data that an operator has accepted, which may lack
@@ -99,6 +103,7 @@ export class MachineDatabase {
       query: (sql) => this.#server.query(sql),
     });
     this.#members = new MachineMembers(parts, onChange, this.#end.signal);
+    this.#sqlProxy = new MachineSqlProxy(parts, this.#end.signal);
   }
 
   /** Migrates the state folder and starts maintaining it. A dry run does not call this. */
@@ -143,9 +148,20 @@ export class MachineDatabase {
     const isNew = this.#isApplying || (await this.#hasNewSettings(prepared));
     return {
       ...servers,
+      ...this.#observeSqlProxy(prepared, servers),
       ...defined({ settings: prepared.settings }),
       ...(isNew ? { hasNewSettings: true } : {}),
     };
+  }
+
+  /** The proxy follows the agents for as long as any runs, because the first server may be a replica until then. */
+  #observeSqlProxy(
+    { topology, sqlProxy }: Extract<ResolvedDatabase, { sqlProxy: unknown }>,
+    { state, missing = [] }: DatabaseObservation,
+  ): Partial<DatabaseObservation> {
+    const isDown = this.#sqlProxy.isDown(sqlProxy);
+    if (!this.#sqlProxy.isDue(sqlProxy) || (topology === 'single' && this.#members.isRunning)) return {};
+    return { missing: [...missing, SQL_PROXY], state: isDown && state === 'ready' ? 'starting' : state };
   }
 
   /** Servers read their dynamic settings from this file. Only a step writes it, so that a dry run changes nothing. */
@@ -198,13 +214,23 @@ export class MachineDatabase {
 
   /** Starts a server, and initializes its data directory the first time. */
   async start(id: string): Promise<void> {
-    const { topology } = this.#prepared;
-    if (topology === 'replication' || topology === 'galera') return this.#members.start(id);
+    const prepared = this.#prepared;
+    if (!('sqlProxy' in prepared)) return;
+    if (id === SQL_PROXY) return this.#sqlProxy.apply(prepared.sqlProxy);
+    if (prepared.topology !== 'single') {
+      // The sessions leave a former single server before it stops.
+      const isSingle = this.#table.isRunning(DATABASE) && id === DATABASE;
+      if (isSingle) await this.#sqlProxy.apply(prepared.sqlProxy).catch(() => undefined);
+      return this.#members.start(id);
+    }
     // After a change from several servers to one, the others must stop first.
     await this.#members.leaveToFirst(this.#end.signal);
     if (!this.#table.isRunning(DATABASE)) await swapInRestore(this.#state.database);
     if (!(await this.#guard.check())) return;
-    if (await this.#isOutdated()) await this.#server.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
+    if (await this.#isOutdated())
+      await this.#sqlProxy.whileDrained(() =>
+        this.#server.stop(SHUTDOWN_TIMEOUT, new AbortController().signal),
+      );
     await this.#server.start();
   }
 
@@ -227,6 +253,7 @@ export class MachineDatabase {
     this.#end.abort();
     // If the data record cannot be written, it merely lags behind. That must not prevent the shutdown.
     if (this.#members.isRunning) await this.#followLease().catch(() => undefined);
+    await this.#sqlProxy.stop(hurry);
     await this.#members.stop(hurry);
     const wasRunning = this.#table.isRunning(DATABASE);
     await this.#server.stop(SHUTDOWN_TIMEOUT, hurry);

@@ -4,7 +4,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
-import { servicesWithAccount } from '../../../app/service-access.ts';
+import { hasSqlProxy, PRIMARY_WAIT, servicesWithAccount } from '../../../app/service-access.ts';
 import { isMultiPrimary } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
 import { UserError } from '../../../base/errors.ts';
@@ -35,6 +35,7 @@ import {
   DATABASE,
   DATABASE_PROXY,
   isDatabaseServer,
+  SQL_PROXY,
   type ProcessRecord,
 } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';
@@ -45,6 +46,8 @@ import { externalUrl, replicaUrlsOf } from './external-database.ts';
 import type { ResolvedDatabase } from './machine-database.ts';
 import { installedSeries } from './machine-preflight.ts';
 import { serverIds } from './member-processes.ts';
+import type { ResolvedSqlProxy } from './machine-sql-proxy.ts';
+import type { ProxyPorts, ProxyTarget } from './sql-proxy-control.ts';
 
 const HOST = '127.0.0.1';
 
@@ -56,6 +59,7 @@ export interface DatabaseForServices {
   readonly migratorUrl?: string;
   readonly migratorReadUrl?: string;
   readonly replicas?: readonly string[];
+  readonly sqlProxy?: ProxyPorts;
 }
 
 export interface ResolveDatabaseInput {
@@ -77,9 +81,11 @@ export async function resolveDatabase(preparation: ResolveDatabaseInput): Promis
   requireServer(context, app.database);
   await keepDatabaseName(context.state, app.database.name);
   if (!runs(table)) await refuseOlderData(context.state, app.database);
-  return app.database.topology === 'single'
-    ? singleServer(preparation, app.database)
-    : severalServers(preparation, app.database);
+  const resolve = app.database.topology === 'single' ? singleServer : severalServers;
+  const resolved = await resolve(preparation, app.database);
+  return 'sqlProxy' in resolved.database
+    ? { ...resolved, sqlProxy: resolved.database.sqlProxy.ports }
+    : resolved;
 }
 
 function requireServer({ folder, shell }: MachineContext, { topology }: ManagedDatabase): void {
@@ -117,6 +123,7 @@ async function singleServer(
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
       accounts,
+      sqlProxy: await sqlProxyOf({ app, ports, table }, own, { port }),
     },
     urls: serviceUrls(app, accounts, port),
     migratorUrl: urlOf(accounts, accounts.migrator, port),
@@ -176,12 +183,30 @@ async function severalServers(
       writePort,
       readPort,
       primaryPort,
+      sqlProxy: await sqlProxyOf({ app, ...kept }, own, {
+        agentPorts: members.map(({ agentPort }) => agentPort),
+        former: { writes: writePort, reads: readPort, primary: primaryPort },
+      }),
     },
     urls: serviceUrls(app, accounts, writePort, migratorPort),
     readUrls: serviceUrls(app, accounts, readPort),
     migratorUrl: urlOf(accounts, accounts.migrator, migratorPort),
     migratorReadUrl: urlOf(accounts, accounts.migrator, readPort),
   };
+}
+
+async function sqlProxyOf(
+  { app, ...kept }: Pick<ResolveDatabaseInput, 'app' | 'ports' | 'table'>,
+  { name, primaryWait = PRIMARY_WAIT }: ManagedDatabase,
+  servers: ProxyTarget['servers'],
+): Promise<ResolvedSqlProxy> {
+  const ports = {
+    writes: await portOf(SQL_PROXY, 'port', kept),
+    reads: await portOf(SQL_PROXY, 'sessionPort', kept),
+    primary: await portOf(SQL_PROXY, 'primaryPort', kept),
+  };
+  const isUsed = app.services.some((service) => hasSqlProxy(app, service));
+  return { isUsed, database: name, ports, target: { primaryWait, servers } };
 }
 
 async function accountsOf(

@@ -3,7 +3,13 @@ import type { App } from '../../../app/model.ts';
 import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
 import { readSavedPorts } from '../ports/saved-ports.ts';
 import { storedLedgerUrls, type LedgerUrls } from '../ledger/resolve-ledger.ts';
-import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from '../processes/process-record.ts';
+import {
+  DATABASE_PROXY,
+  LEDGER,
+  ROUTER,
+  SQL_PROXY,
+  type ProcessRecord,
+} from '../processes/process-record.ts';
 import type { Endpoints } from './service-environment.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';
@@ -25,9 +31,20 @@ export async function runningEndpoints(
       databaseUrl === undefined || readPort === undefined
         ? undefined
         : connectionUrl({ ...parseConnectionUrl(databaseUrl), port: readPort }),
+    sqlProxy: proxyPortsOf(running.get(SQL_PROXY)),
     servicePorts: await readSavedPorts(state.ports),
     ledgerUrls: app.ledger && (await ledgerEndpoint(state, running.get(LEDGER)?.port)),
   };
+}
+
+function proxyPortsOf(record: ProcessRecord | undefined): Endpoints['sqlProxy'] {
+  return (
+    record && {
+      writes: record.port,
+      reads: record.sessionPort ?? record.port,
+      primary: record.primaryPort ?? record.port,
+    }
+  );
 }
 
 /** A restarting ledger comes back on its saved port, and its client retries until then. */

@@ -9,22 +9,26 @@ import {
 import { listenerName, LOOPBACK } from '../service-proxy/listeners.ts';
 import { copyFiles, createVolumes, resolveVariableSets } from './service-inputs.ts';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
-import { ledgerAccessOf } from '../../../app/service-access.ts';
+import { hasSqlProxy, ledgerAccessOf } from '../../../app/service-access.ts';
 import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
 import { defined } from '../../../base/defined.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
 import type { App, Service } from '../../../app/model.ts';
-import { parseConnectionUrl } from '../../../database/connection-url.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
 import { sessionVariables } from '../../../protocol/session-variables.ts';
 import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { sessionTokenFile } from '../routing/session-token.ts';
 import type { StateFolder } from '../state/state-folder.ts';
+import type { ProxyPorts } from '../database/sql-proxy-control.ts';
+import { migratorUser } from '../../../database/accounts.ts';
 
 /** The addresses of the other components. The URLs contain secrets, and the database URLs determine the account. */
 export interface Endpoints {
   readonly routerPort: number;
   readonly databaseUrl: string | undefined;
   readonly readUrl: string | undefined;
+  /** Unset for a command that connects directly. */
+  readonly sqlProxy?: ProxyPorts | undefined;
   readonly ledgerUrls: LedgerUrls | undefined;
   /** The ports of the service proxy, by `listenerName`. */
   readonly servicePorts?: Readonly<Record<string, number>>;
@@ -41,11 +45,13 @@ export interface ServiceEnvironment {
 export async function serviceEnvironment(
   app: App,
   service: Service,
-  { routerPort, databaseUrl, readUrl, ledgerUrls, servicePorts = {} }: Endpoints,
+  endpoints: Endpoints,
   context: MachineContext,
 ): Promise<ServiceEnvironment> {
   const { state } = context;
-  const parts = getsDatabaseParts(service) ? databaseParts(databaseUrl) : {};
+  const { routerPort, databaseUrl, readUrl, ledgerUrls, servicePorts = {} } = endpoints;
+  const proxied = proxiedUrls(app, service, endpoints);
+  const parts = getsDatabaseParts(service) ? databaseParts(proxied['DATABASE_URL'] ?? databaseUrl) : {};
   const files = service.files && (await copyFiles(service, context));
   const fromSets = Object.entries(await resolveVariableSets(service, context)).filter(
     ([name]) => !(name in parts),
@@ -70,8 +76,31 @@ export async function serviceEnvironment(
     volume: (name) => volumes[name],
     port: () => undefined,
   });
-  const all = { ...baseEnvironment(context), ...parts, ...significant, ...layout, ...stopVariable(service) };
+  const all = {
+    ...baseEnvironment(context),
+    ...parts,
+    ...significant,
+    ...proxied,
+    ...layout,
+    ...stopVariable(service),
+  };
   return { significant, all: withTemplates(service, all) };
+}
+
+/** The URLs that lead through the SQL proxy. They are not significant, so an instance that lacks them is not replaced for that. */
+function proxiedUrls(
+  app: App,
+  service: Service,
+  { databaseUrl, readUrl, sqlProxy }: Endpoints,
+): Record<string, string> {
+  if (sqlProxy === undefined || !hasSqlProxy(app, service)) return {};
+  const isMigrator = databaseUrl !== undefined && parseConnectionUrl(databaseUrl).user === migratorUser;
+  const at = (url: string | undefined, port: number): string | undefined =>
+    url && connectionUrl({ ...parseConnectionUrl(url), port });
+  return defined({
+    DATABASE_URL: at(databaseUrl, isMigrator ? sqlProxy.primary : sqlProxy.writes),
+    DATABASE_READ_URL: 'DATABASE_READ_URL' in service.env ? undefined : at(readUrl, sqlProxy.reads),
+  });
 }
 
 function ledgerUrlOf(service: Service, urls: LedgerUrls | undefined): string | undefined {

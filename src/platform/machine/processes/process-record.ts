@@ -18,6 +18,8 @@ export const BACKUP = 'backup';
 export const SERVICE_PROXY = 'service-proxy';
 /** The proxy in front of a database with several servers. */
 export const DATABASE_PROXY = 'database-proxy';
+/** The proxy that keeps the services' database connections open. */
+export const SQL_PROXY = 'sql-proxy';
 
 /** Returns whether the id is that of a database server. No service can have such a name. */
 export function isDatabaseServer(id: string): boolean {

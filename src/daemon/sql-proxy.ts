@@ -1,0 +1,111 @@
+/** `holdfast sql-proxy` is the SQL proxy of an application on a machine. */
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { listenOnSocket } from '../base/calls/http.ts';
+import { serve } from '../base/calls/serve.ts';
+import { textIn } from '../base/environment.ts';
+import { createLogger } from '../base/log.ts';
+import type { Account } from '../database/accounts.ts';
+import { parseAccounts, readAccountFiles } from '../database/agent/account-files.ts';
+import { passwordHashes, type PasswordHashes } from '../database/proxy/protocol/handshake.ts';
+import { singleServerFeed } from '../database/proxy/routing/news-feed.ts';
+import type { AgentAddress, Role } from '../database/proxy/routing/news.ts';
+import { remoteNews } from '../database/proxy/routing/remote-news.ts';
+import { Routes } from '../database/proxy/routing/routes.ts';
+import { SqlProxy } from '../database/proxy/sql-proxy.ts';
+import {
+  START_VARIABLE,
+  type ProxyControl,
+  type ProxyStart,
+  type ProxyTarget,
+} from '../platform/machine/database/sql-proxy-control.ts';
+import type { DaemonContext } from './context.ts';
+
+const HOST = '127.0.0.1';
+/** This address stands for the news that the proxy makes itself, because a single server has no agent. */
+const OWN_NEWS: AgentAddress = { host: HOST, port: 0 };
+/** A file that is replaced within the resolution of the folder's time is noticed after this many ms. */
+const ACCOUNTS_MAX_AGE = 1_000;
+const clock = (): number => performance.now();
+
+/** Runs until it is signalled. */
+export async function sqlProxy(context: DaemonContext): Promise<number> {
+  const start = JSON.parse(textIn(context.env, START_VARIABLE)) as ProxyStart;
+  const [log, accounts] = [createLogger(context)(), accountsIn(start)];
+  let target: ProxyTarget = start;
+  const single = singleServerFeed(
+    () => ('port' in target.servers ? { ...target.servers, access: 'open' } : { port: 0, access: 'closed' }),
+    clock,
+  );
+  const routes = new Routes({
+    sourceAt: (agent) =>
+      agent.port === OWN_NEWS.port ? single : remoteNews(agent, () => accounts().migrator.password),
+    formerAddress: (role) =>
+      'former' in target.servers ? { host: HOST, port: target.servers.former[role] } : undefined,
+    clock,
+    log,
+  });
+  const proxy = new SqlProxy({
+    routes,
+    passwords: (user) => accounts().hashes.get(user) ?? [],
+    isEncrypted: false,
+    primaryWait: () => target.primaryWait,
+    clock,
+    log,
+  });
+  const control: ProxyControl = {
+    async retarget(next) {
+      if (!('port' in next.servers)) await single.drainServer();
+      target = next;
+      single.resume();
+      single.publish();
+      routes.seed(
+        'port' in next.servers ? [OWN_NEWS] : next.servers.agentPorts.map((port) => ({ host: HOST, port })),
+      );
+    },
+    async drain(onDrained, signal) {
+      await single.drainServer();
+      onDrained();
+      if (!signal.aborted) await once(signal, 'abort');
+      single.resume();
+    },
+    counts: () => proxy.counts,
+  };
+  await control.retarget(start);
+  for (const [role, port] of Object.entries(start.ports)) await proxy.listen(role as Role, HOST, port);
+  using _ = await listenOnSocket(serve(control), start.socket);
+  if (!context.interrupted.aborted) await once(context.interrupted, 'abort');
+  proxy.close();
+  return 0;
+}
+
+interface ApplicationAccounts {
+  readonly migrator: Account;
+  readonly hashes: ReadonlyMap<string, readonly PasswordHashes[]>;
+}
+
+/** Passwords are rotated, and services added, while the proxy runs. The administrator cannot log in through it. */
+function accountsIn({ database, accountsFolder }: ProxyStart): () => ApplicationAccounts {
+  let last:
+    | { readonly accounts: ApplicationAccounts; readonly changed: number; readonly at: number }
+    | undefined;
+  const read = (): ApplicationAccounts => {
+    const changed = statSync(accountsFolder).mtimeMs;
+    if (last?.changed === changed && clock() - last.at < ACCOUNTS_MAX_AGE) return last.accounts;
+    const { migrator, services } = parseAccounts(database, readAccountFiles(accountsFolder));
+    const hashes = [migrator, ...services].map(
+      ({ user, password, also = [] }) => [user, [password, ...also].map(passwordHashes)] as const,
+    );
+    last = { accounts: { migrator, hashes: new Map(hashes) }, changed, at: clock() };
+    return last.accounts;
+  };
+  return () => {
+    try {
+      return read();
+    } catch (error) {
+      // A file may be removed during the read, or the whole state folder, and the application goes on running.
+      if (last === undefined) throw error;
+      return last.accounts;
+    }
+  };
+}

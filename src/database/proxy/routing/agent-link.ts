@@ -1,0 +1,133 @@
+/** A proxy's side of the news: it follows one agent, and keeps that server's route up to date. */
+import { PassThrough } from 'node:stream';
+import { sleep } from '../../../base/sleep.ts';
+import type { News, NewsSource, Report } from './news.ts';
+import type { Route } from './route-table.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** The first and the longest pause before the next attempt to reach the agent. */
+  retry: 25,
+  longestRetry: 500,
+  /** After this long without a response, the connection may be dead although the agent is not. */
+  response: 5_000,
+  /** How long the news of a server that is not the primary counts as confirmed. */
+  confirmed: 1_000,
+  /** The least time between two requests, if the first one got no grant. */
+  askAgain: 50,
+} as const;
+
+export interface AgentLinkOptions {
+  readonly host: string;
+  readonly source: NewsSource;
+  readonly onChange: (link: AgentLink) => void;
+  readonly onFailure: (link: AgentLink, error: unknown) => void;
+  readonly clock: () => number;
+}
+
+export class AgentLink {
+  readonly route: Route;
+  readonly #options: AgentLinkOptions;
+  readonly #end = new AbortController();
+  #call: { readonly reports: PassThrough; readonly over: AbortController } | undefined;
+  /** When the open request was sent. */
+  #askedAt: number | undefined;
+  #renewAt = 0;
+  #reported = { seen: 0, settled: 0 };
+  /** Whether the agent has responded on the current connection. */
+  isConnected = false;
+
+  constructor(options: AgentLinkOptions) {
+    this.#options = options;
+    this.route = {
+      host: options.host,
+      news: undefined,
+      confirmedUntil: 0,
+      askedAt: undefined,
+      retryAt: 0,
+      sessions: 0,
+    };
+    void this.#run();
+  }
+
+  get awaitsReport(): boolean {
+    return this.isConnected && this.#reported.settled !== this.route.news?.turn;
+  }
+
+  /** Called for each statement. An idle proxy asks nothing, and a busy one asks before its grant has expired. */
+  renew(now: number): void {
+    if (now < this.#renewAt) return;
+    if (this.#askedAt !== undefined)
+      return void (now - this.#askedAt > TIMING.response && this.#call?.over.abort());
+    this.route.askedAt ??= now;
+    if (this.#call === undefined) return;
+    this.#askedAt = now;
+    this.#call.reports.write({ ...this.#reported, asks: true } satisfies Report);
+  }
+
+  /** Tells the agent that the proxy has acted on its news. */
+  report(isSettled: boolean): void {
+    const seen = this.isConnected ? (this.route.news?.turn ?? 0) : 0;
+    const settled = isSettled ? seen : this.#reported.settled;
+    if (seen === this.#reported.seen && settled === this.#reported.settled) return;
+    this.#reported = { seen, settled };
+    this.#call?.reports.write(this.#reported);
+  }
+
+  close(): void {
+    this.#end.abort();
+    this.#call?.over.abort();
+    this.route.news = undefined;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#end;
+    for (
+      let pause: number = TIMING.retry;
+      !signal.aborted;
+      pause = Math.min(2 * pause, TIMING.longestRetry)
+    ) {
+      const failure = await this.#follow().catch((error: unknown) => error);
+      if (signal.aborted) return;
+      if (this.isConnected) pause = TIMING.retry;
+      this.#disconnect();
+      this.#options.onFailure(this, failure);
+      await sleep(pause, signal);
+    }
+  }
+
+  async #follow(): Promise<void> {
+    const call = { reports: new PassThrough({ objectMode: true }), over: new AbortController() };
+    this.#call = call;
+    this.renew(this.#options.clock());
+    for await (const news of await this.#options.source.follow(call.reports, call.over.signal))
+      if (!this.#end.signal.aborted) this.#receive(news);
+  }
+
+  #receive(news: News): void {
+    const [{ route }, now, askedAt] = [this, this.#options.clock(), this.#askedAt];
+    const becomesPrimary = news.primary !== 'closed' && (route.news?.primary ?? 'closed') === 'closed';
+    [route.news, route.retryAt, this.isConnected] = [news, 0, true];
+    if (news.grant !== undefined && askedAt !== undefined) {
+      const lasts = news.primary === 'closed' ? TIMING.confirmed : news.grant;
+      [route.confirmedUntil, route.askedAt, this.#askedAt] = [askedAt + lasts, undefined, undefined];
+      this.#renewAt = askedAt + Math.max(lasts / 2, TIMING.askAgain);
+    } else {
+      // The confirmation of a replica is no grant.
+      if (becomesPrimary) route.confirmedUntil = 0;
+      this.#renewAt = 0;
+      this.renew(now);
+    }
+    this.#options.onChange(this);
+  }
+
+  /** The agent may have been restarted, and then knows nothing of its grants. */
+  #disconnect(): void {
+    this.#call?.over.abort();
+    this.#call?.reports.destroy();
+    [this.#call, this.#askedAt, this.#renewAt, this.isConnected] = [undefined, undefined, 0, false];
+    this.#reported = { seen: 0, settled: 0 };
+    this.route.confirmedUntil = 0;
+    this.route.askedAt ??= this.#options.clock();
+  }
+}

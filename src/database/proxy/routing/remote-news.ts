@@ -1,0 +1,41 @@
+/** Carries the news between an agent and a proxy over HTTP. It contains no secrets. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { client } from '../../../base/calls/client.ts';
+import { httpListener, overHttp } from '../../../base/calls/http.ts';
+import { only, serve } from '../../../base/calls/serve.ts';
+import { isSameSecret } from '../../../base/digest.ts';
+import type { Account } from '../../accounts.ts';
+import { PROOF_HEADER } from '../../activity/watch-request.ts';
+import { NEWS_PATH, newsProof, type AgentAddress, type NewsSource } from './news.ts';
+
+const MAX_MESSAGE_BYTES = 1024;
+/** After this many ms of silence, the system checks whether the peer still exists. */
+const KEEPALIVE = 10_000;
+
+/** @param password returns the current password of any account of the application */
+export function remoteNews({ host, port }: AgentAddress, password: () => string): NewsSource {
+  return {
+    follow: (reports, signal) => {
+      const headers = { [PROOF_HEADER]: newsProof(password()) };
+      const check = ({ socket }: IncomingMessage): void =>
+        void socket.setNoDelay().setKeepAlive(true, KEEPALIVE);
+      const transport = overHttp({ host, port, path: NEWS_PATH, headers, agent: false, check });
+      return client<NewsSource>(transport).follow(reports, signal);
+    },
+  };
+}
+
+/** Serves one call of a proxy, if it knows the password of one of the accounts. */
+export function serveNews(
+  source: NewsSource,
+  accounts: readonly Account[],
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
+  const proof = String(request.headers[PROOF_HEADER]);
+  const passwords = accounts.flatMap(({ password, also = [] }) => [password, ...also]);
+  if (!passwords.some((one) => isSameSecret(proof, newsProof(one))))
+    return void response.writeHead(403, { connection: 'close' }).end('the agent does not know this account');
+  request.socket.setNoDelay().setKeepAlive(true, KEEPALIVE);
+  httpListener(serve(only(source, ['follow']), MAX_MESSAGE_BYTES))(request, response);
+}

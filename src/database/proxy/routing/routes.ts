@@ -1,0 +1,163 @@
+/** Keeps a link to each of the database's agents, and tells the sessions when their routes may have changed. */
+import { OtherRelease } from '../../../base/calls/messages.ts';
+import { messageOf } from '../../../base/errors.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import type { Log } from '../../../base/log.ts';
+import { AgentLink } from './agent-link.ts';
+import type { AgentAddress, News, NewsSource, Role } from './news.ts';
+import { choose, closeReplaced, verdictOf, type Route, type Verdict } from './route-table.ts';
+
+/** A server that has refused a connection gets the next one after this many ms. */
+const RETRY_DELAY = 100;
+
+export interface RoutesOptions {
+  readonly sourceAt: (agent: AgentAddress) => NewsSource;
+  /**
+   * Returns the address that services without the proxy use. An agent of the previous release has no news, so this serves until an
+   * upgrade has restarted the primary.
+   */
+  readonly formerAddress?: (role: Role) => AgentAddress | undefined;
+  readonly clock: () => number;
+  readonly log: Log;
+}
+
+export class Routes {
+  readonly #options: RoutesOptions;
+  readonly #links = new Map<string, AgentLink>();
+  readonly #linkOf = new WeakMap<Route, AgentLink>();
+  readonly #failures = new Map<AgentLink, unknown>();
+  readonly #former = new Map<Role, Route>();
+  #routes: readonly Route[] = [];
+  #seeds: readonly AgentAddress[] = [];
+  /** Called after any change. */
+  onChange = (): void => undefined;
+
+  constructor(options: RoutesOptions) {
+    this.#options = options;
+  }
+
+  /** Sets the agents that are known without news. They name the others. */
+  seed(agents: readonly AgentAddress[]): void {
+    this.#seeds = agents;
+    this.#relink();
+    this.onChange();
+  }
+
+  /** Whether an agent may be missing, so that it is worth looking for more. */
+  get isIncomplete(): boolean {
+    const links = [...this.#links.values()];
+    return !links.some(({ isConnected, route }) => isConnected && route.news?.primary === 'open');
+  }
+
+  /** Whether an agent waits for sessions to leave its server. */
+  get awaitsReport(): boolean {
+    for (const link of this.#links.values()) if (link.awaitsReport) return true;
+    return false;
+  }
+
+  /** Says why a session may have found no server. */
+  get problem(): string {
+    if ([...this.#links.values()].some(({ isConnected }) => isConnected))
+      return 'no server has confirmed that it is the primary';
+    const [failure] = this.#failures.values();
+    return `no agent of the database responds${failure === undefined ? '' : ` (${messageOf(failure)})`}`;
+  }
+
+  choose(role: Role): Route | undefined {
+    return choose(this.#routes, role, this.#options.clock()) ?? this.#formerRoute(role);
+  }
+
+  /** A session that is going to send something passes `isActive`, which keeps the route confirmed. */
+  verdict(route: Route, role: Role, isActive: boolean): Verdict {
+    const [now, link] = [this.#options.clock(), this.#linkOf.get(route)];
+    if (link === undefined) return this.isIncomplete ? 'use' : 'finish';
+    if (isActive || link.awaitsReport) link.renew(now);
+    return verdictOf(this.#routes, route, role, now);
+  }
+
+  /** Asks every agent, for a session that waits. */
+  renewAll(): void {
+    for (const link of this.#links.values()) link.renew(this.#options.clock());
+  }
+
+  noteRefusal(route: Route): void {
+    route.retryAt = this.#options.clock() + RETRY_DELAY;
+  }
+
+  /** @param isLeft returns whether no session has yet to leave this server */
+  report(isLeft: (route: Route) => boolean): void {
+    for (const link of this.#links.values()) if (link.awaitsReport) link.report(isLeft(link.route));
+  }
+
+  close(): void {
+    for (const link of this.#links.values()) link.close();
+  }
+
+  #formerRoute(role: Role): Route | undefined {
+    const hasFormerAgent = [...this.#failures.values()].some((failure) => failure instanceof OtherRelease);
+    const address = hasFormerAgent && this.isIncomplete ? this.#options.formerAddress?.(role) : undefined;
+    if (address === undefined) return undefined;
+    const { host, port } = address;
+    const news: News = {
+      primary: 'open',
+      coWriter: 'closed',
+      replica: 'closed',
+      epoch: 0,
+      run: '',
+      turn: 0,
+      port,
+      peers: [],
+      timeout: 0,
+    };
+    const route = this.#former.get(role) ?? {
+      host,
+      news,
+      confirmedUntil: 0,
+      askedAt: undefined,
+      retryAt: 0,
+      sessions: 0,
+    };
+    this.#former.set(role, route);
+    return route.retryAt <= this.#options.clock() ? route : undefined;
+  }
+
+  /** An agent that nobody names any more stays for as long as it responds or has sessions. */
+  #relink(): void {
+    const connected = [...this.#links.values()].filter(({ isConnected }) => isConnected);
+    const named = [...this.#seeds, ...connected.flatMap(({ route }) => route.news?.peers ?? [])];
+    const agents = new Map(named.map((agent) => [hostAndPort(agent.host, agent.port), agent]));
+    for (const [key, link] of this.#links) {
+      if (agents.has(key) || link.isConnected || link.route.sessions > 0) continue;
+      link.close();
+      this.#links.delete(key);
+      this.#failures.delete(link);
+    }
+    for (const [key, agent] of agents) if (!this.#links.has(key)) this.#links.set(key, this.#link(agent));
+    this.#routes = [...this.#links.values()].map(({ route }) => route);
+  }
+
+  #link(agent: AgentAddress): AgentLink {
+    const { sourceAt, clock, log } = this.#options;
+    const name = hostAndPort(agent.host, agent.port);
+    const link = new AgentLink({
+      host: agent.host,
+      source: sourceAt(agent),
+      clock,
+      onChange: ({ route }) => {
+        this.#failures.delete(link);
+        closeReplaced(this.#routes, route, clock());
+        this.#relink();
+        this.onChange();
+      },
+      onFailure: (_, error) => {
+        if (!this.#failures.has(link))
+          log(`has no news from the agent at ${name}: ${messageOf(error ?? 'it has stopped')}`);
+        this.#failures.set(link, error);
+        this.#relink();
+        this.onChange();
+      },
+    });
+    this.#linkOf.set(link.route, link);
+    return link;
+  }
+}

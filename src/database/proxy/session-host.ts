@@ -1,0 +1,45 @@
+/** What the proxy provides to its sessions. */
+import type { Passwords } from './client-login.ts';
+import type { Login } from './protocol/handshake.ts';
+import type { Role } from './routing/news.ts';
+import type { Route } from './routing/route-table.ts';
+import type { Routes } from './routing/routes.ts';
+import type { ServerConnection } from './server-connection.ts';
+import type { SessionState } from './state/session-state.ts';
+import type { WaitingRoom } from './waiting-room.ts';
+
+/**
+ * What can happen to a connection:
+ * - `moved`: it has left its server, and the client notices at most a pause.
+ * - `rolled_back`: it has lost a transaction.
+ * - `closed`: its server has gone, and it could not move.
+ * - `failed`: a bad packet or a server's refusal has ended it.
+ * - `timed_out`, `rejected`: it has waited too long, or too many others wait.
+ */
+export const EVENTS = ['moved', 'rolled_back', 'closed', 'failed', 'timed_out', 'rejected'] as const;
+export type ProxyEvent = (typeof EVENTS)[number];
+
+/** A session as the proxy and other sessions see it. */
+export interface SessionView {
+  readonly id: number;
+  readonly role: Role;
+  readonly login: Login;
+  readonly state: SessionState;
+  readonly server: ServerConnection | undefined;
+  isKilled: boolean;
+  interrupt(): void;
+  close(): void;
+}
+
+export interface SessionHost {
+  readonly routes: Routes;
+  readonly waiting: WaitingRoom;
+  readonly passwords: Passwords;
+  connect(route: Route): ServerConnection;
+  find(id: number): SessionView | undefined;
+  /** With a reason, the event is logged too. */
+  count(event: ProxyEvent, session?: SessionView, reason?: string): void;
+  /** A session has left its server, which a drain may have waited for. */
+  onSessionLeft(): void;
+  onSessionClosed(session: SessionView): void;
+}

@@ -1,0 +1,238 @@
+/**
+ * The SQL proxy, which keeps an application's connections open while the database's servers change. Each client has one connection
+ * to a server at a time. See docs/internals/sql-proxy.md.
+ */
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type Server, type Socket } from 'node:net';
+import type { Log } from '../../base/log.ts';
+import { serviceOf } from '../accounts.ts';
+import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
+import { offered, type Greeting } from './protocol/handshake.ts';
+import { errorPacket, ServerError } from './protocol/packets.ts';
+import type { Role } from './routing/news.ts';
+import type { Route } from './routing/route-table.ts';
+import type { Routes } from './routing/routes.ts';
+import { ServerConnection } from './server-connection.ts';
+import { EVENTS, type ProxyEvent, type SessionHost, type SessionView } from './session-host.ts';
+import { Session } from './session.ts';
+import { WaitingRoom } from './waiting-room.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** How often time limits are checked while a connection waits, and otherwise. */
+  waiting: 50,
+  resting: 1_000,
+  /** A client that has not logged in after this long is dropped, as by MariaDB's `connect_timeout`. */
+  login: 10_000,
+} as const;
+/** A connection whose server's id is taken gets one from this range, which a server reaches only after a billion connections. */
+const SPARE_IDS = [2 ** 30, 2 ** 31] as const;
+
+export interface SqlProxyOptions {
+  readonly routes: Routes;
+  readonly passwords: Passwords;
+  /** Whether connections to the servers leave this host, and so use TLS. */
+  readonly isEncrypted: boolean;
+  /** Returns how long a connection waits for a server, in ms. */
+  readonly primaryWait: () => number;
+  readonly clock: () => number;
+  readonly log: Log;
+}
+
+export interface ProxyCounts {
+  readonly connections: number;
+  readonly waiting: number;
+  readonly events: Readonly<Record<ProxyEvent, number>>;
+}
+
+export class SqlProxy implements SessionHost {
+  readonly routes: Routes;
+  readonly waiting: WaitingRoom;
+  readonly passwords: Passwords;
+  readonly #options: SqlProxyOptions;
+  readonly #listeners: Server[] = [];
+  /** An id is reserved from its greeting on. */
+  readonly #sessions = new Map<number, Session | undefined>();
+  /** For each client that waits for its greeting, what to do after a change. */
+  readonly #ungreeted = new Set<() => void>();
+  readonly #events = Object.fromEntries(EVENTS.map((event) => [event, 0])) as Record<ProxyEvent, number>;
+  #timer: NodeJS.Timeout | undefined;
+  #isFast = false;
+  #isReportDue = false;
+
+  constructor(options: SqlProxyOptions) {
+    const { routes, passwords, primaryWait, clock, log } = options;
+    [this.routes, this.passwords, this.#options] = [routes, passwords, options];
+    this.waiting = new WaitingRoom({
+      limit: primaryWait,
+      problem: () => routes.problem,
+      onEvent: (event, error) => {
+        this.count(event);
+        log(`a connection gets an error: ${error.message}`, 'warn');
+      },
+      onUse: () => this.#schedule(),
+      clock,
+    });
+    routes.onChange = () => this.#reconsider();
+  }
+
+  get counts(): ProxyCounts {
+    return { connections: this.#sessions.size, waiting: this.waiting.size, events: { ...this.#events } };
+  }
+
+  get sessions(): Session[] {
+    return [...this.#sessions.values()].filter((session) => session !== undefined);
+  }
+
+  /** @returns the port */
+  async listen(role: Role, host: string, port: number): Promise<number> {
+    // Pipelined commands are still run after the client has finished sending.
+    const listener = createServer(
+      { noDelay: true, allowHalfOpen: true },
+      (socket) => void this.#accept(socket, role),
+    );
+    this.#listeners.push(listener);
+    await once(listener.listen({ host, port, backlog: 4_096 }), 'listening');
+    listener.on('error', (error) => this.#options.log(`can't accept a connection: ${error.message}`, 'warn'));
+    return (listener.address() as { port: number }).port;
+  }
+
+  close(): void {
+    for (const listener of this.#listeners) listener.close();
+    for (const session of this.#sessions.values()) session?.close();
+    this.routes.close();
+    clearTimeout(this.#timer);
+  }
+
+  async #accept(socket: Socket, role: Role): Promise<void> {
+    const channel = new ClientLogin(socket.on('error', () => socket.destroy()));
+    // This notices a client that leaves before its login.
+    const onEnd = (): void => void socket.destroy();
+    socket.on('end', onEnd).read(0);
+    let reserved: { readonly id: number; readonly server: ServerConnection } | undefined;
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      const [server, greeting] = await this.#firstServer(socket, role);
+      const id = this.#reserveId(greeting.connectionId);
+      reserved = { id, server };
+      timer = setTimeout(() => channel.socket.destroy(), TIMING.login);
+      const admission = await channel.admit(offered(greeting, id), this.passwords);
+      socket.off('end', onEnd);
+      const session = new Session({ id, role, channel, admission, server }, this);
+      this.#sessions.set(id, session);
+      session.advance();
+      if (this.#timer === undefined) this.#schedule();
+    } catch (error) {
+      if (reserved !== undefined) this.#sessions.delete(reserved.id);
+      reserved?.server.close(false);
+      this.#refuse(channel, error);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #refuse({ socket }: ClientLogin, error: unknown): void {
+    if (error instanceof LoginRefused)
+      this.#options.log(`refuses a login: ${JSON.stringify(error.message)}`, 'warn');
+    if (!(error instanceof ServerError)) return void socket.destroy();
+    socket.write(errorPacket(error instanceof LoginRefused ? error.sequence : 0, error));
+    socket.destroySoon();
+  }
+
+  /** The client gets the greeting of a real server, so its version and the connection's id are the server's own. */
+  async #firstServer(socket: Socket, role: Role): Promise<[ServerConnection, Greeting]> {
+    const { promise, resolve, reject } = Promise.withResolvers<[ServerConnection, Greeting]>();
+    let server: ServerConnection | undefined;
+    const giveUp = (error: unknown): void => {
+      server?.close(false);
+      reject(error);
+    };
+    const attempt = (): void => {
+      if (socket.destroyed) return giveUp(new Error('the client has left'));
+      const verdict = server && this.routes.verdict(server.route, role, true);
+      if (typeof verdict === 'object') server?.cut(verdict.cut);
+      const route = server?.isOpen === true ? undefined : this.routes.choose(role);
+      if (route === undefined) return;
+      const next = (server = this.connect(route));
+      next.onLost = () => this.routes.noteRefusal(route);
+      next.greeting.then(
+        (greeting) => resolve([next, greeting]),
+        (error: unknown) => void (next.isOpen && giveUp(error)),
+      );
+    };
+    this.#ungreeted.add(attempt);
+    this.waiting.add(attempt, giveUp);
+    attempt();
+    return promise.finally(() => {
+      this.#ungreeted.delete(attempt);
+      this.waiting.remove(attempt);
+    });
+  }
+
+  #reserveId(preferred: number): number {
+    let id = preferred;
+    while (this.#sessions.has(id)) id = randomInt(...SPARE_IDS);
+    this.#sessions.set(id, undefined);
+    return id;
+  }
+
+  #schedule(): void {
+    const isWaiting = this.waiting.size > 0;
+    if (this.#timer !== undefined && isWaiting === this.#isFast) return;
+    clearTimeout(this.#timer);
+    this.#isFast = isWaiting;
+    this.#timer = setTimeout(() => this.#tick(), isWaiting ? TIMING.waiting : TIMING.resting).unref();
+  }
+
+  #tick(): void {
+    this.#timer = undefined;
+    this.waiting.expire();
+    if (this.waiting.size > 0) this.routes.renewAll();
+    this.#reconsider();
+    if (this.waiting.size > 0 || this.#sessions.size > 0) this.#schedule();
+  }
+
+  #reconsider(): void {
+    for (const session of this.#sessions.values()) session?.reconsider();
+    for (const attempt of this.#ungreeted) attempt();
+    this.#report();
+  }
+
+  #report(): void {
+    this.#isReportDue = false;
+    const { sessions } = this;
+    this.routes.report((route) => !sessions.some((session) => session.isLeaving(route)));
+  }
+
+  connect(route: Route): ServerConnection {
+    return new ServerConnection(route, this.#options.isEncrypted);
+  }
+
+  find(id: number): SessionView | undefined {
+    return this.#sessions.get(id);
+  }
+
+  count(event: ProxyEvent, session?: SessionView, reason?: string): void {
+    this.#events[event] += 1;
+    if (session === undefined || reason === undefined) return;
+    const what =
+      { moved: 'keeps', rolled_back: 'rolls back the transaction of' }[event as string] ?? 'closes';
+    const level = event === 'moved' ? 'info' : 'warn';
+    this.#options.log(
+      `${what} connection ${session.id} of ${serviceOf(session.login.user)}: ${reason}`,
+      level,
+    );
+  }
+
+  onSessionLeft(): void {
+    if (this.#isReportDue || !this.routes.awaitsReport) return;
+    this.#isReportDue = true;
+    setImmediate(() => this.#report());
+  }
+
+  onSessionClosed(session: SessionView): void {
+    this.#sessions.delete(session.id);
+    this.waiting.remove(session);
+  }
+}

@@ -1,0 +1,46 @@
+/** What the controller and the SQL proxy's process on a machine agree on. One process serves all services. */
+import { join } from 'node:path';
+import { client, type Remote } from '../../../base/calls/client.ts';
+import { overHttp } from '../../../base/calls/http.ts';
+import type { Role } from '../../../database/proxy/routing/news.ts';
+import type { ProxyCounts } from '../../../database/proxy/sql-proxy.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+
+export type ProxyPorts = Readonly<Record<Role, number>>;
+
+/** The settings that can change while the proxy runs. */
+export interface ProxyTarget {
+  /** `database.primaryWait`, in ms. */
+  readonly primaryWait: number;
+  readonly servers:
+    | { readonly port: number }
+    /** `former` are the ports of the HAProxy in front of these agents' servers. */
+    | { readonly agentPorts: readonly number[]; readonly former: ProxyPorts };
+}
+
+/** The process gets this as JSON in `START_VARIABLE`. It has no secrets. */
+export interface ProxyStart extends ProxyTarget {
+  readonly database: string;
+  readonly ports: ProxyPorts;
+  readonly socket: string;
+  /** It is relative to the state folder, which may be moved. */
+  readonly accountsFolder: string;
+}
+
+export const START_VARIABLE = 'HOLDFAST_SQL_PROXY';
+
+export interface ProxyControl {
+  /** Resolves when the sessions have left a single server that is no longer the target. */
+  retarget(target: ProxyTarget): Promise<void>;
+  /** Drains a single server, which has no agent to do that. Its sessions wait until the call is cancelled. */
+  drain(onDrained: () => void, signal: AbortSignal): Promise<void>;
+  counts(): ProxyCounts;
+}
+
+export function sqlProxySocket({ sockets }: StateFolder): string {
+  return join(sockets, 'sql.sock');
+}
+
+export function sqlProxyControl(state: StateFolder, signal: AbortSignal): Remote<ProxyControl> {
+  return client<ProxyControl>(overHttp({ socketPath: sqlProxySocket(state), agent: false }), signal);
+}

@@ -1,0 +1,100 @@
+/** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { connectionOptions } from '../../../src/database/connection-url.ts';
+import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
+import { resumeProcedureSql } from '../../../src/database/proxy/resume-procedure.ts';
+import { singleServerFeed } from '../../../src/database/proxy/routing/news-feed.ts';
+import type { Access } from '../../../src/database/proxy/routing/news.ts';
+import { Routes } from '../../../src/database/proxy/routing/routes.ts';
+import { SqlProxy } from '../../../src/database/proxy/sql-proxy.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../support/mariadb.ts';
+import { until } from '../command.ts';
+import { RawClient, type ClientOptions } from './raw-client.ts';
+
+export const ACCOUNT = testAccounts.migrator;
+
+export class ProxiedServer {
+  readonly server: TestServer;
+  readonly admin: Connection;
+  readonly logged: string[] = [];
+  readonly proxy: SqlProxy;
+  readonly feed = singleServerFeed(
+    () => ({ port: this.server.port, access: this.#access }),
+    () => this.now,
+  );
+  port = 0;
+  /** It is added to the real time, so that a test can let a limit pass. */
+  skipped = 0;
+  #access: Access = 'open';
+
+  private constructor(server: TestServer, admin: Connection, isEncrypted: boolean) {
+    [this.server, this.admin] = [server, admin];
+    const shared = { clock: () => this.now, log: (line: string) => void this.logged.push(line) };
+    const routes = new Routes({ sourceAt: () => this.feed, ...shared });
+    const passwords = (user: string) =>
+      [ACCOUNT, ...testAccounts.services]
+        .filter((one) => one.user === user)
+        .map(({ password }) => passwordHashes(password));
+    this.proxy = new SqlProxy({ routes, passwords, isEncrypted, primaryWait: () => 600_000, ...shared });
+    routes.seed([{ host: '127.0.0.1', port: 0 }]);
+  }
+
+  static async start(options: readonly string[] = [], isEncrypted = false): Promise<ProxiedServer> {
+    const server = await startMariadb(testAccounts, ['--max-allowed-packet=64M', ...options]);
+    const admin = await createConnection({ ...connectionOptions(server.url()), multipleStatements: true });
+    for (const sql of resumeProcedureSql('app')) await admin.query(sql);
+    const proxied = new ProxiedServer(server, admin, isEncrypted);
+    proxied.port = await proxied.proxy.listen('writes', '127.0.0.1', 0);
+    return proxied;
+  }
+
+  get now(): number {
+    return performance.now() + this.skipped;
+  }
+
+  offer(access: Access): void {
+    this.#access = access;
+    this.feed.publish();
+  }
+
+  open(options?: ClientOptions): Promise<RawClient> {
+    return RawClient.open(this.port, ACCOUNT, options);
+  }
+
+  /** A planned change. Sessions with open work stay, as when the change is given up. */
+  async move(): Promise<void> {
+    const draining = this.feed.drainServer();
+    await until('the sessions have left', () =>
+      this.#sessions().every((one) => one.server === undefined || one.state.hasOpenWork),
+    );
+    this.feed.resume();
+    await draining;
+  }
+
+  /** The server ends its side of every connection without notice. */
+  async crash(): Promise<void> {
+    const servers = this.#sessions().flatMap(({ server }) => server ?? []);
+    for (const { id } of servers) await this.admin.query(`KILL ${id}`).catch(() => undefined);
+    await until('the proxy has noticed', () => servers.every(({ isOpen }) => !isOpen));
+    await until(
+      'they have ended',
+      async () => !(await this.running()).some(({ id }) => servers.some((one) => one.id === id)),
+    );
+  }
+
+  #sessions() {
+    return this.proxy.sessions;
+  }
+
+  /** Returns the server's connections of the clients' account. */
+  async running(): Promise<{ id: number; info: string | null }[]> {
+    const sql = 'SELECT ID AS id, INFO AS info FROM information_schema.PROCESSLIST WHERE USER = ?';
+    return (await this.admin.query<RowDataPacket[]>(sql, [ACCOUNT.user]))[0] as never;
+  }
+
+  async close(): Promise<void> {
+    this.proxy.close();
+    this.admin.destroy();
+    await this.server.close();
+  }
+}
