@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 0523bd68070c1df3.
+# Written by scripts/controller-manifests.ts from the chart d67ac64d34ae1ebc.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1

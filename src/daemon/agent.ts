@@ -9,6 +9,7 @@ import { checkMember } from '../database/agent/proxy-checks.ts';
 import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
 import type { Coordination } from '../database/cluster/lease-store.ts';
 import { PREFLIGHT_VARIABLE } from '../database/server/preflight-request.ts';
+import { ADDRESS_PATH } from '../platform/kubernetes/objects/sql-proxy-settings.ts';
 import type { DaemonContext } from './context.ts';
 import { databasePreflight } from './database-preflight.ts';
 
@@ -40,7 +41,11 @@ async function runAgent(context: DaemonContext): Promise<number> {
     hurry: context.hurried,
   });
   const backup = agent.backupServer();
-  const server = await serveAgentApi(agentApi(agent, membership?.self, backup), {
+  // A pod's SQL proxy asks this through a Service. A listener for both address families reports IPv4 as `::ffff:ADDRESS`.
+  const api = agentApi(agent, membership?.self, backup).get(ADDRESS_PATH, (c) =>
+    c.text(c.env.incoming.socket.localAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? ''),
+  );
+  const server = await serveAgentApi(api, {
     port: settings.probePort,
     host: settings.host,
     certificate,

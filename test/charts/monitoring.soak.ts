@@ -22,10 +22,11 @@ for (const version of HELMS)
       .toSorted((a, b) => `${a.kind} ${a.metadata.name}`.localeCompare(`${b.kind} ${b.metadata.name}`));
     assert.deepEqual(
       added.map(({ kind }) => kind),
-      ['ConfigMap', 'PodMonitor', 'PodMonitor', 'PrometheusRule'],
+      ['ConfigMap', 'PodMonitor', 'PodMonitor', 'PodMonitor', 'PrometheusRule'],
     );
     for (const { metadata } of added) assert.equal(metadata.labels?.['app.kubernetes.io/name'], 'holdfast');
-    const [dashboard, controller, apps, rule] = added;
+    const [dashboard, controller, apps, proxies, rule] = added;
+    assert.equal(valueAt(proxies, 'spec', 'podMetricsEndpoints', '0', 'port'), 'holdfast-proxy');
 
     assert.equal(valueAt(JSON.parse(String(valueAt(dashboard, 'data', 'holdfast.json'))), 'uid'), 'holdfast');
     assert.deepEqual(valueAt(controller, 'spec', 'podMetricsEndpoints'), [

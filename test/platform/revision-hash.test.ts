@@ -92,6 +92,7 @@ const DEFAULTS = new Set<unknown>(['all', 'http', 'rolling', 'append']);
 const OWN_SAMPLES: Readonly<Record<string, readonly unknown[]>> = {
   workingDir: ['other'],
   databaseAccount: [false],
+  databaseProxy: [false],
 };
 
 /** Yields the path of each key that has no fixed keys below it, with the values to try. */
@@ -224,8 +225,8 @@ test('pods are rendered as recorded', () => {
   assert.deepEqual(Object.fromEntries(digests), {
     'StatefulSet shop-database': 'b49af83bbd0a5bb8',
     'Deployment shop-ledger': 'c769b20bf1822d89',
-    'Deployment shop-login': '8305c191d07d8dca',
-    'Deployment shop-pages': 'bc52dc15ed6d113c',
+    'Deployment shop-login': '5c467da344dd37f2',
+    'Deployment shop-pages': '272c419eeca8d6be',
     'Deployment shop-router': '500ab0aad3e74893',
     'Job shop-migrate-7b5895f74709': '1e3eea2d8cf5feee',
     'Job shop-contract-7b5895f74709': 'aad5675584a3d042',

@@ -43,6 +43,28 @@ spec:
         - { action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: member }
         {{- end }}
     {{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}-sql-proxies
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "holdfast.monitoringLabels" . | nindent 4 }}
+spec:
+  namespaceSelector:
+    {{- if .Values.namespace }}
+    matchNames: [{{ .Values.namespace | quote }}]
+    {{- else }}
+    any: true
+    {{- end }}
+  selector:
+    matchExpressions:
+      - { key: holdfast.dev/service, operator: Exists }
+  podMetricsEndpoints:
+    - port: holdfast-proxy
+      relabelings:
+        - { action: replace, sourceLabels: [__meta_kubernetes_pod_label_holdfast_dev_app], targetLabel: app }
+        - { action: replace, sourceLabels: [__meta_kubernetes_pod_label_holdfast_dev_service], targetLabel: service }
 {{- end }}
 {{- if .Values.monitoring.rules.enabled }}
 {{- $docs := printf "runbook_url: %s/" (trimSuffix "/" .Values.monitoring.rules.docsUrl) }}

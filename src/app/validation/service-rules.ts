@@ -4,6 +4,7 @@
  */
 import { valueAt } from '../../base/raw-value.ts';
 import type { App, Resources, Service } from '../model.ts';
+import { hasSqlProxy, SQL_PROXY_PORTS } from '../service-access.ts';
 import { portsOf } from '../service-variables.ts';
 import { hasOwnVolumes } from '../volumes.ts';
 import { refused, unknownService } from './cross-field.ts';
@@ -20,6 +21,9 @@ export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
       ...checkAccess(service, data),
       ...checkHealth(service, data),
       ...checkStateful(service, data),
+      ...(hasSqlProxy(app, service)
+        ? checkTakenPorts(service, Object.values(SQL_PROXY_PORTS), 'for its SQL proxy')
+        : []),
       ...checkRollout(app, service, data),
       ...checkPorts(app, service),
       ...checkMounts(service),
@@ -91,7 +95,7 @@ function checkHealth(service: Service, data: unknown): ValidationFinding[] {
 }
 
 /** The ports of the handoff protocol and of the drain sidecar, which share the pod's address. */
-const STATEFUL_PORTS: ReadonlySet<number> = new Set([7071, 9000]);
+const STATEFUL_PORTS = [7071, 9000];
 
 function checkStateful(service: Service, data: unknown): ValidationFinding[] {
   if (service.stateful === undefined) return [];
@@ -111,16 +115,20 @@ function checkStateful(service: Service, data: unknown): ValidationFinding[] {
         )
       : []),
     ...reasons.flatMap((why) => refused(data, pathOf(service), ['stateful'], why)),
-    ...portsOf(service)
-      .filter(({ port }) => STATEFUL_PORTS.has(port))
-      .map(({ port, name, isMain }) =>
-        wrong(
-          pathOf(service, ...(isMain ? [] : ['ports', name]), 'port'),
-          `Holdfast uses port ${port} in the pods of a stateful service`,
-          'another port',
-        ),
-      ),
+    ...checkTakenPorts(service, STATEFUL_PORTS, 'in the pods of a stateful service'),
   ];
+}
+
+function checkTakenPorts(service: Service, taken: readonly number[], use: string): ValidationFinding[] {
+  return portsOf(service)
+    .filter(({ port }) => taken.includes(port))
+    .map(({ port, name, isMain }) =>
+      wrong(
+        pathOf(service, ...(isMain ? [] : ['ports', name]), 'port'),
+        `Holdfast uses port ${port} ${use}`,
+        'another port',
+      ),
+    );
 }
 
 function checkRollout({ services }: App, service: Service, data: unknown): ValidationFinding[] {

@@ -25,6 +25,9 @@ export function addDaemons(addCommand: AddCommand): void {
   add('drain', "delay a pod's shutdown until its users have left, as a sidecar", async (c) =>
     (await withSmallHeap(import('../../daemon/drain/main.ts'))).drain(c),
   );
+  add('sidecar', "keep a pod's database connections open, and drain it if it is stateful", async (c) =>
+    (await withSmallHeap(import('../../daemon/sidecar/main.ts'))).sidecar(c),
+  );
   add('load', 'run the virtual users of capacity and drill, in a pod', async (c) =>
     (await import('../../daemon/load/main.ts')).load(c),
   );

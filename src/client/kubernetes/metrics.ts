@@ -1,4 +1,5 @@
 /** Reads an application's metrics from the pods that the caller may reach. */
+import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { exposition, SOURCE_TIMEOUT } from '../../base/metrics/exposition.ts';
 import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
@@ -9,6 +10,7 @@ import type { Selector } from '../../kube/list.ts';
 import { fetchFromPod, type PodClient } from '../../kube/pod-http.ts';
 import { PORTS, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { sqlProxyContainer } from '../../platform/kubernetes/observe/sql-proxy-container.ts';
 import type { Status } from '../../platform/status.ts';
 import type { AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
@@ -42,9 +44,14 @@ export async function clusterMetrics(
   const sources = pods.flatMap((pod): MetricsSource[] => {
     const { name, labels: { 'app.kubernetes.io/name': part = '', [SERVICE_LABEL]: service } = {} } =
       pod.metadata;
-    const port = METRICS_PORTS[part];
-    if (port === undefined || service !== undefined) return [];
-    const podLabels = { ...labels, pod: name, ...(part === 'database' ? { member: name } : {}) };
+    const port = service === undefined ? METRICS_PORTS[part] : sqlProxyContainer(pod) && PORTS.proxyMetrics;
+    if (port === undefined) return [];
+    const podLabels = {
+      ...labels,
+      pod: name,
+      ...(part === 'database' ? { member: name } : {}),
+      ...defined({ service }),
+    };
     return [{ id: name, labels: podLabels, read: () => readPod(client, pod, port, '/metrics') }];
   });
   const app = { id: 'app', labels, read: () => Promise.resolve(own) };

@@ -15,6 +15,7 @@ import { labelsOf, selectorOf } from '../../platform/kubernetes/objects/names.ts
 import { jobSpec, type PodOptions } from '../../platform/kubernetes/objects/pod.ts';
 import { escaped } from '../../platform/kubernetes/objects/service-environment.ts';
 import { besidePods, commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
+import type { SidecarImage } from '../../platform/kubernetes/objects/sidecar.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 
 export const CONTAINER = 'run';
@@ -35,8 +36,8 @@ export const STOP_LINE = 'stop';
 /** Takes each line on stdin as a heartbeat. Kubernetes closes stdin when the client disappears, which ends the container. */
 export const HEARTBEAT = `while read -r line; do kill -USR1 1; [ "$line" != ${STOP_LINE} ] || kill -TERM -1; done; kill 1`;
 
-export function waitingPod(app: App, service: Service): PodOptions {
-  return commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
+export function waitingPod(app: App, service: Service, sidecar?: SidecarImage): PodOptions {
+  return commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)], sidecar });
 }
 
 /** Has the migration files of `image` in /migrations. That image need not have a shell, so `tools` provides one. */

@@ -16,6 +16,7 @@ import type { ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kind
 import { refusalOf } from '../../platform/kubernetes/observe/pod-refusal.ts';
 import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
+import { newestSidecarImage } from '../../platform/kubernetes/observe/sql-proxy-container.ts';
 import { stateEntryValue } from '../../platform/kubernetes/state/state-encoding.ts';
 import { claimName } from '../../platform/kubernetes/volumes/volume-claims.ts';
 import { requireService } from '../../scaling/override-checks.ts';
@@ -24,6 +25,7 @@ import type { OneOffCommand } from '../one-off-command.ts';
 import { requireVolume, type VolumeCommand } from '../volumes/volume-command.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
+import { listPods } from './app-pods.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 import {
@@ -53,7 +55,8 @@ export async function runOnCluster(target: Target, request: OneOffCommand): Prom
   const own = requireService(app, request.service);
   const service: Service = request.migrator ? { ...own, changesSchema: true } : own;
   target.notify(`starting a pod with ${service.image}`);
-  return runInJob(client, oneOffJob(object, app, waitingPod(app, service), suffix()), request, target);
+  const pod = waitingPod(app, service, newestSidecarImage(await listPods(client, ref)));
+  return runInJob(client, oneOffJob(object, app, pod, suffix()), request, target);
 }
 
 /** @returns the command's exit code */

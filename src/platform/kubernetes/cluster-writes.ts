@@ -158,7 +158,7 @@ export class ClusterWrites {
     const [files, command] = [migrationSource(app), migrationCommand(app)];
     const { images, client } = this.#input;
     const about = { app, namespace: this.#namespace, owner: ownerOf(this.#input.object) };
-    const byCommand = command && commandJob({ ...about, command });
+    const byCommand = command && commandJob({ ...about, command, images });
     const job =
       files === undefined
         ? byCommand

@@ -40,9 +40,8 @@ function createdAt({ metadata }: Pod): number {
 
 /** A status may name any tag of its image, so the name is taken from the spec. */
 function pulledBy({ spec, status }: Pod): PulledImage[] {
-  const init = (valueAt(spec, 'initContainers') ?? []) as NonNullable<Pod['spec']['containers']>;
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return [...init, ...(spec.containers ?? [])].flatMap(({ name, image }) => {
+  return [...(spec.initContainers ?? []), ...(spec.containers ?? [])].flatMap(({ name, image }) => {
     const imageID = valueAt(
       statuses.find((one) => one.name === name),
       'imageID',

@@ -17,6 +17,7 @@ import {
 import { labelsOf } from '../objects/names.ts';
 import { jobSpec } from '../objects/pod.ts';
 import { commandPod } from '../objects/service-pod.ts';
+import type { SidecarImage } from '../objects/sidecar.ts';
 
 export interface CronJob extends KubeObject {
   readonly spec: CronJobSpec;
@@ -42,7 +43,7 @@ export function cronJobName(app: string, job: string): string {
 /** @param revisions the revision hash of each service */
 export function jobObjects(
   app: App,
-  { namespace, owner }: Pick<ManifestMeta, 'namespace' | 'owner'>,
+  { namespace, owner, images }: Pick<ManifestMeta, 'namespace' | 'owner'> & { readonly images: SidecarImage },
   revisions: Readonly<Record<string, string>>,
 ): DesiredObject[] {
   return (app.jobs ?? []).flatMap((job) => {
@@ -50,7 +51,7 @@ export function jobObjects(
     if (service === undefined) return [];
     const part = jobId(job.name);
     const about = { namespace, labels: labelsOf(app.name, part), ...defined({ owner }) };
-    const spec = cronJobSpec(app, job, service, revisions[service.name] ?? '');
+    const spec = cronJobSpec(app, job, service, { revision: revisions[service.name] ?? '', images });
     return [
       {
         phase: 'jobs',
@@ -62,10 +63,15 @@ export function jobObjects(
 }
 
 /** `suspend` is missing, because it follows from the observation and not from the spec. */
-function cronJobSpec(app: App, job: ScheduledJob, service: Service, revision: string): CronJobSpec {
+function cronJobSpec(
+  app: App,
+  job: ScheduledJob,
+  service: Service,
+  { revision, images }: { readonly revision: string; readonly images: SidecarImage },
+): CronJobSpec {
   const labels = labelsOf(app.name, jobId(job.name));
   const pod = {
-    ...commandPod(app, service, { name: 'job', command: job.command }),
+    ...commandPod(app, service, { name: 'job', command: job.command, sidecar: images }),
     terminationGracePeriodSeconds: seconds(service.stop),
   };
   const limit = job.timeout === undefined ? {} : { activeDeadlineSeconds: seconds(job.timeout) };

@@ -27,7 +27,7 @@ test('a migration command runs in a service’s image and environment, with the 
   const [container] = (job[1].spec as unknown as { containers: Container[] }).containers;
   assert.deepEqual([container?.image, container?.command], ['pages:1', ['/bin/sh', '-c', COMMAND]]);
   const url = container?.env.find(({ name }) => name === 'DATABASE_URL');
-  assert.deepEqual(url?.valueFrom?.secretKeyRef, { name: 'shop-urls', key: 'migrator' });
+  assert.deepEqual(url?.valueFrom?.secretKeyRef, { name: 'shop-urls', key: 'migrator.proxy' });
   assert.ok(container?.env.some(({ name }) => name === 'TOKEN'));
   const login = templates.get('Deployment shop-login')?.spec as unknown as { initContainers: object[] };
   assert.ok(!JSON.stringify(login.initContainers).includes('wait-for-migrations'));

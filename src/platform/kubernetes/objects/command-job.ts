@@ -12,6 +12,7 @@ import { jobSpec, onePodAtATime } from './pod.ts';
 import { NOT_CONSOLIDATED, seconds } from './container-settings.ts';
 import { containerEnvironment } from './service-environment.ts';
 import { commandPod } from './service-pod.ts';
+import type { SidecarImage } from './sidecar.ts';
 
 export interface MigrationJobCommand {
   readonly run: string;
@@ -63,11 +64,12 @@ const RETRIES = 2;
 export interface CommandJobInput {
   readonly app: App;
   readonly command: MigrationJobCommand;
+  readonly images: SidecarImage;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
 }
 
-export function commandJob({ app, command, namespace, owner }: CommandJobInput): Manifest {
+export function commandJob({ app, command, images, namespace, owner }: CommandJobInput): Manifest {
   const { run, service } = command;
   const set = commandSetOf(app, command);
   const timeout = app.migrations?.timeout;
@@ -79,7 +81,11 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
     ...(owner === undefined ? {} : { owner }),
   };
   // Kubernetes expands `$(NAME)` in this command, which released files may rely on.
-  const pod = commandPod(app, asMigrator(service), { name: 'migrate', command: ['/bin/sh', '-c', run] });
+  const pod = commandPod(app, asMigrator(service), {
+    name: 'migrate',
+    command: ['/bin/sh', '-c', run],
+    sidecar: images,
+  });
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
     spec: {
       ...jobSpec(app, { ...onePodAtATime(RETRIES), labels, annotations: NOT_CONSOLIDATED, pod }),

@@ -74,6 +74,7 @@ export function databaseObjects(input: DatabaseObjectsInput): DesiredObject[] {
   const members = membersOf(app);
   return [
     headlessService(app.name, about),
+    agentsService(app.name, about),
     statefulSet(input, app.database, { about, members }),
     ...(members === undefined
       ? []
@@ -93,6 +94,17 @@ function headlessService(app: string, about: ManifestMeta): Manifest {
       clusterIP: 'None',
       selector: selectorOf(app, 'database'),
       ports: [{ name: 'mysql', port: PORTS.database, protocol: 'TCP', targetPort: 'mysql' }],
+    },
+  });
+}
+
+/** Through it, the SQL proxies find a replaced pod without waiting for its readiness or for a DNS cache. */
+function agentsService(app: string, about: ManifestMeta): Manifest {
+  return manifest('v1 Service', namesOf(app).agents, about, {
+    spec: {
+      publishNotReadyAddresses: true,
+      selector: selectorOf(app, 'database'),
+      ports: [{ name: 'state', port: PORTS.state, protocol: 'TCP', targetPort: 'state' }],
     },
   });
 }

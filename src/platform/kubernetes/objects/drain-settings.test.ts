@@ -43,7 +43,7 @@ test('the sidecar waits for the file that its own preStop hook writes, in a volu
   interface Container {
     readonly name: string;
     readonly env?: readonly { name: string; value?: string }[];
-    readonly lifecycle?: object;
+    readonly lifecycle?: { readonly preStop?: object };
     readonly volumeMounts?: readonly { name: string; mountPath: string }[];
   }
   const { spec } = podTemplates(rendered(FULL)).get('Deployment shop-login') ?? {};
@@ -52,7 +52,7 @@ test('the sidecar waits for the file that its own preStop hook writes, in a volu
   assert.ok(sidecar !== undefined);
   const variables = (sidecar.env ?? []).map(({ name, value = 'from the pod' }) => [name, value] as const);
   const { file = '' } = drainSettings(Object.fromEntries(variables)).termination ?? {};
-  assert.deepEqual(sidecar.lifecycle, { preStop: { exec: { command: ['touch', file] } } });
+  assert.deepEqual(sidecar.lifecycle?.preStop, { exec: { command: ['touch', file] } });
   const volume = sidecar.volumeMounts?.find(({ mountPath }) => file.startsWith(`${mountPath}/`))?.name;
   const mounting = containers.filter(({ volumeMounts = [] }) =>
     volumeMounts.some(({ name }) => name === volume),

@@ -1,5 +1,6 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
 import type { App } from '../../../app/model.ts';
+import { SQL_PROXY_PORTS } from '../../../app/service-access.ts';
 import { DEFAULT_PORT } from '../../../app/service-variables.ts';
 import { isMultiPrimary } from '../../../app/several-servers.ts';
 import { migratorUser } from '../../../database/accounts.ts';
@@ -93,7 +94,14 @@ export const PORTS = {
   /** Galera's ports for group communication and for incremental state transfer (IST). */
   group: 4567,
   transfer: 4568,
+  ...SQL_PROXY_PORTS,
 } as const;
+
+/** The name of `PORTS.proxyMetrics`, by which the chart's PodMonitor and the client find a pod's SQL proxy. */
+export const PROXY_METRICS_PORT_NAME = 'holdfast-proxy';
+
+/** The name of the sidecar's container. In a stateful pod it keeps its released name, which a `podPatch` may use. */
+export const SIDECAR_NAMES = { stateful: 'drain', proxyOnly: 'holdfast-proxy' } as const;
 
 /** Returns the port on which an account writes. Migrations take locks that are local to one server, so they never spread. */
 export function writePort({ database }: App, user: string): number {
@@ -102,6 +110,8 @@ export function writePort({ database }: App, user: string): number {
 
 export interface ObjectNames {
   readonly database: string;
+  /** The Service whose cluster IP leads to any one of the database's agents. */
+  readonly agents: string;
   /** The Secret with the certificate that the database servers share. */
   readonly certificate: string;
   /** The ConfigMap with the last stamp that was seen in the database's data, and with its dynamic settings. */
@@ -137,6 +147,7 @@ export interface ObjectNames {
 export function namesOf(app: string): ObjectNames {
   return {
     database: `${app}-database`,
+    agents: `${app}-database-agents`,
     certificate: `${app}-database-certificate`,
     record: `${app}-database-record`,
     urls: `${app}-urls`,

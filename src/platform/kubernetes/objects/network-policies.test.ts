@@ -38,6 +38,17 @@ test('only the routers and published ports are open to everyone', () => {
   );
 });
 
+test("the SQL proxies' metrics are open to the monitoring namespaces only", () => {
+  const networkPolicy = { monitoringNamespaces: ['watching'] };
+  const rules = policiesOf({ database: { topology: 'single' }, networkPolicy })
+    .flatMap((policy) => (valueAt(policy, 'spec') as NetworkPolicySpec).ingress ?? [])
+    .filter(({ ports }) => ports?.some(({ port }) => port === 23_380));
+  assert.deepEqual(
+    rules.map(({ from }) => from),
+    [[{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'watching' } } }]],
+  );
+});
+
 function selects(
   { matchLabels = {}, matchExpressions = [] }: LabelSelector,
   labels: Record<string, string>,
@@ -68,13 +79,17 @@ test('a service without an account, and its jobs, reach neither the database nor
     const labels = valueAt(spec, 'template', 'metadata', 'labels');
     return labels === undefined ? [] : [labels as Record<string, string>];
   });
-  const reaching = (part: string): unknown[] => {
+  const reaching = (part: string, port: number): unknown[] => {
     const policy = objects.find(({ metadata }) => metadata.name === `shop.${part}`);
-    const peers = (valueAt(policy, 'spec') as NetworkPolicySpec).ingress?.[0]?.from ?? [];
+    const peers = ((valueAt(policy, 'spec') as NetworkPolicySpec).ingress ?? []).flatMap(
+      ({ from = [], ports = [] }) => (ports.some((one) => one.port === port) ? from : []),
+    );
     return pods
       .filter((labels) => peers.some(({ podSelector = {} }) => selects(podSelector, labels)))
       .map((labels) => labels['app.kubernetes.io/name']);
   };
-  assert.deepEqual(reaching('database'), ['database', 'ledger', 'web', 'migrations']);
-  assert.deepEqual(reaching('ledger'), ['ledger', 'web']);
+  assert.deepEqual(reaching('database', 3306), ['database', 'ledger', 'web', 'migrations']);
+  for (const port of [3307, 8081])
+    assert.deepEqual(reaching('database', port), ['database', 'web', 'migrations']);
+  assert.deepEqual(reaching('ledger', 8082), ['ledger', 'web']);
 });

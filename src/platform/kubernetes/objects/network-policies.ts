@@ -107,16 +107,17 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
     pods,
     ingress: ingress.flat(),
   });
+  const isManaged = database !== undefined && database.topology !== 'external';
+  const withAccount = without(NO_DATABASE_LABEL, workloads);
   const ofDatabase = policy(
     'database',
     componentPods(name, 'database'),
     allow(
-      [
-        ...without(NO_DATABASE_LABEL, workloads),
-        ...components('database', 'ledger', 'backup', 'load', PREFLIGHT_COMPONENT),
-      ],
+      [...withAccount, ...components('database', 'ledger', 'backup', 'load', PREFLIGHT_COMPONENT)],
       [PORTS.database, PORTS.databaseReads, PORTS.databasePrimary],
     ),
+    // An SQL proxy follows the agents, and connects to the servers themselves.
+    allow(withAccount, [PORTS.member, PORTS.state]),
     allow(components('database'), [PORTS.member, PORTS.group, PORTS.transfer]),
     allow(
       [...components('database', 'backup', PREFLIGHT_COMPONENT), ...controller, ...monitoring],
@@ -149,10 +150,9 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
       allInstances(name),
       allow([...components('router'), ...workloads, ...controller, ...monitoring], ['http']),
       allow([...workloads, ...controller], ['tcp']),
+      allow(monitoring, isManaged ? [PORTS.proxyMetrics] : []),
     ),
-    ...(database === undefined || database.topology === 'external'
-      ? []
-      : [{ ...ofDatabase, part: 'database' }]),
+    ...(isManaged ? [{ ...ofDatabase, part: 'database' }] : []),
     ...(ledger === undefined ? [] : [{ ...ofLedger, part: 'ledger' }]),
     ...(backup === undefined ? [] : [{ ...ofAgents, part: 'backup' }]),
     // This comes last, so that turning policies on for a running application never blocks what the others allow.
@@ -180,9 +180,9 @@ function ofService(app: App, service: Service, { controller, monitoring, workloa
   return [{ suffix: `service-${service.name}`, phase: 'database', part: service.name, pods, ingress }];
 }
 
-/** In a rule, an empty list means "all", so a rule without ports is left out. */
+/** In a rule, an empty list means "all", so a rule without peers or ports is left out. */
 function allow(from: NetworkPolicyPeer[], ports: readonly (number | string)[]): NetworkPolicyIngressRule[] {
-  return ports.length === 0 ? [] : [{ from, ports: tcp(ports) }];
+  return from.length === 0 || ports.length === 0 ? [] : [{ from, ports: tcp(ports) }];
 }
 
 function without(key: string, peers: readonly NetworkPolicyPeer[]): NetworkPolicyPeer[] {

@@ -48,7 +48,7 @@ export function renderedObjects(app: App, { namespace, images }: OfflineRenderOp
     ...(files === undefined
       ? []
       : [migrationJob({ app, files, images, namespace, owner, extent: 'everything' })]),
-    ...(command === undefined ? [] : [commandJob({ app, command, namespace, owner })]),
+    ...(command === undefined ? [] : [commandJob({ app, command, images, namespace, owner })]),
   ];
 }
 

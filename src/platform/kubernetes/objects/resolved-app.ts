@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { ResolvedApp } from '../../platform.ts';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
-import { MIGRATOR_KEY, REPLICAS_KEY } from './service-environment.ts';
+import { MIGRATOR_KEY, proxyKey, REPLICAS_KEY } from './service-environment.ts';
 
 export interface ClusterResolvedApp extends ResolvedApp {
   readonly objects: readonly DesiredObject[];
@@ -70,7 +70,9 @@ function withKeysOf(desired: DesiredObject, used: DesiredObject | undefined): De
   if (used === undefined || used === desired || desired.manifest.kind !== 'Secret') return desired;
   const next = dataOf(desired);
   const own = Object.fromEntries(
-    [MIGRATOR_KEY, REPLICAS_KEY].flatMap((key) => (key in next ? [[key, next[key]]] : [])),
+    [MIGRATOR_KEY, proxyKey(MIGRATOR_KEY), REPLICAS_KEY].flatMap((key) =>
+      key in next ? [[key, next[key]]] : [],
+    ),
   );
   return { ...desired, manifest: { ...desired.manifest, data: { ...next, ...dataOf(used), ...own } } };
 }

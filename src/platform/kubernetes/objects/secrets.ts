@@ -28,9 +28,11 @@ import {
   generatedValues,
   LEDGER_URL_KEYS,
   MIGRATOR_KEY,
+  proxyKey,
   readKey,
   REPLICAS_KEY,
 } from './service-environment.ts';
+import { PROXY_HOST } from './sql-proxy-settings.ts';
 
 export interface SecretsInput {
   readonly app: App;
@@ -170,7 +172,10 @@ function runsDatabase({ database }: App): boolean {
   return database !== undefined && database.topology !== 'external';
 }
 
-/** Returns the DATABASE_URL of every service and of the migrator, and their DATABASE_READ_URL if there are replicas. */
+/**
+ * Returns the DATABASE_URL of every service and of the migrator, and their DATABASE_READ_URL if there are replicas. Each exists with
+ * and without the SQL proxy, because the pods of two releases may differ in that.
+ */
 function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values): Values {
   const { database } = app;
   if (database === undefined) return {};
@@ -187,8 +192,7 @@ function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values):
       );
     return Object.fromEntries(users.map(([key = '']) => [key, url.value]));
   }
-  const host = namesOf(app.name).database;
-  const urls = (keyOf: (key: string) => string, portOf: (user: string) => number): Values =>
+  const urls = (keyOf: (key: string) => string, host: string, portOf: (user: string) => number): Values =>
     Object.fromEntries(
       users.map(([key = '', user = '']) => [
         keyOf(key),
@@ -201,12 +205,22 @@ function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values):
         }),
       ]),
     );
-  const forReads = hasSeveralServers(database) ? urls(readKey, () => PORTS.databaseReads) : {};
+  const service = namesOf(app.name).database;
+  const forReads = hasSeveralServers(database) && {
+    ...urls(readKey, service, () => PORTS.databaseReads),
+    ...urls(
+      (key) => proxyKey(readKey(key)),
+      PROXY_HOST,
+      () => PORTS.proxyReads,
+    ),
+  };
   return {
     ...urls(
       (key) => key,
+      service,
       (user) => (isSingleServer === true ? PORTS.database : writePort(app, user)),
     ),
+    ...urls(proxyKey, PROXY_HOST, () => PORTS.proxyWrites),
     ...forReads,
   };
 }

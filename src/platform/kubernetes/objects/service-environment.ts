@@ -2,7 +2,7 @@
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
 import { DATABASE_PARTS, getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
-import { hasDatabaseAccount, ledgerAccessOf } from '../../../app/service-access.ts';
+import { hasDatabaseAccount, hasSqlProxy, ledgerAccessOf } from '../../../app/service-access.ts';
 import {
   addressVariables,
   expandTemplate,
@@ -15,6 +15,7 @@ import { UserError } from '../../../base/errors.ts';
 import { migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { sessionVariables } from '../../../protocol/session-variables.ts';
 import { namesOf, PORTS, writePort } from './names.ts';
+import { PROXY_HOST } from './sql-proxy-settings.ts';
 
 /**
  * The migrator's keys in the Secret of URLs. They cannot clash with a service's key: `migrator` is reserved, and
@@ -26,6 +27,16 @@ export const REPLICAS_KEY = 'migrator.replicas';
 /** Returns the key of an account's DATABASE_READ_URL. */
 export function readKey(account: string): string {
   return `${account}.read`;
+}
+
+/** Returns the key of the URL that leads to the pod's SQL proxy, in place of the one under `key`. */
+export function proxyKey(key: string): string {
+  return `${key}.proxy`;
+}
+
+/** Returns the key of the direct URL with which a service's container logs in. */
+export function accountKey({ name, changesSchema }: Service): string {
+  return changesSchema ? MIGRATOR_KEY : name;
 }
 
 /** The keys of LEDGER_URL in the ledger's Secret, by what it allows. */
@@ -80,6 +91,41 @@ export function containerEnvironment(app: App, service: Service, ipv6?: boolean)
   return [...own, ...databaseParts(app, service), routerUrl(app)].toSorted(
     (a, b) => position(a) - position(b),
   );
+}
+
+/**
+ * Points a container's variables to the SQL proxy in its pod. Hashes cover the variables as they were before this, so that getting
+ * the proxy restarts no service and repeats no migration command.
+ */
+export function throughSqlProxy(app: App, service: Service, variables: readonly EnvVar[]): EnvVar[] {
+  if (!hasSqlProxy(app, service)) return [...variables];
+  const [secret, key] = [namesOf(app.name).urls, accountKey(service)];
+  const proxied = [
+    secretVariable('DATABASE_URL', { secret, key: proxyKey(key) }),
+    secretVariable('DATABASE_READ_URL', { secret, key: proxyKey(readKey(key)) }),
+    ...(usesPartsTogether(service)
+      ? plainVariables({ DATABASE_HOST: PROXY_HOST, DATABASE_PORT: String(PORTS.proxyWrites) })
+      : []),
+  ].filter(({ name }) => !(name in service.env));
+  return variables.map((direct) => proxied.find(({ name }) => name === direct.name) ?? direct);
+}
+
+/**
+ * The proxy has a host and a port of its own, and knows one account. A service that sets one of these itself, or takes the host and
+ * assumes the usual port, could not connect to it.
+ */
+function usesPartsTogether(service: Service): boolean {
+  if (['DATABASE_HOST', 'DATABASE_PORT', 'DATABASE_USER'].some((name) => name in service.env)) return false;
+  const used = templatesOf(service).flatMap(([, template]) => variablesIn(template));
+  return used.includes('DATABASE_HOST') === used.includes('DATABASE_PORT');
+}
+
+/** Returns the sidecar's variable for `database.primaryWait`, if the file sets that. It is part of the revision hash. */
+export function primaryWaitVariable(app: App, service: Service): EnvVar[] {
+  const wait = app.database?.topology === 'external' ? undefined : app.database?.primaryWait;
+  return wait === undefined || !hasSqlProxy(app, service)
+    ? []
+    : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${wait}ms` }];
 }
 
 /** Returns the templates that use a part of `DATABASE_URL`, which a pod lacks if the database is external. */
@@ -151,10 +197,7 @@ function handoffVariables({ stateful, stop }: Service): EnvVar[] {
 function databaseUrls(app: App, service: Service): EnvVar[] {
   if (app.database === undefined || !hasDatabaseAccount(service)) return [];
   const hasReadUrl = hasSeveralServers(app.database) && !('DATABASE_READ_URL' in service.env);
-  return [
-    databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name),
-    ...(hasReadUrl ? [readUrl(app, service)] : []),
-  ];
+  return [databaseUrl(app, accountKey(service)), ...(hasReadUrl ? [readUrl(app, service)] : [])];
 }
 
 function ledgerUrl({ name, ledger }: App, service: Service): EnvVar[] {
@@ -168,8 +211,8 @@ export function databaseUrl(app: App, account: string): EnvVar {
   return secretVariable('DATABASE_URL', urlSource(app, account));
 }
 
-function readUrl({ name: app }: App, { name, changesSchema }: Service): EnvVar {
-  const key = readKey(changesSchema ? MIGRATOR_KEY : name);
+function readUrl({ name: app }: App, service: Service): EnvVar {
+  const key = readKey(accountKey(service));
   return secretVariable('DATABASE_READ_URL', { secret: namesOf(app).urls, key });
 }
 

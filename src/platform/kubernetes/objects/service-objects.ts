@@ -5,6 +5,7 @@ import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { withSortedKeys } from '../../key-order.ts';
 import { isRouted } from '../../../app/listening-services.ts';
 import type { Service } from '../../../app/model.ts';
+import { hasSqlProxy } from '../../../app/service-access.ts';
 import { portsOf } from '../../../app/service-variables.ts';
 import { hasOwnVolumes } from '../../../app/volumes.ts';
 import { kubernetesRevisionHash } from '../../revision-hash.ts';
@@ -17,9 +18,10 @@ import {
   type DesiredObject,
 } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, selectorOf, CANARY_LABEL, canaryName } from './names.ts';
-import { serviceEnvironment } from './service-environment.ts';
+import { primaryWaitVariable, serviceEnvironment } from './service-environment.ts';
 import { claimTemplates } from './service-mounts.ts';
 import { instancePod, type InstancePodInput } from './service-pod.ts';
+import { isSqlProxy } from './sidecar.ts';
 
 export interface ServiceInput extends InstancePodInput {
   readonly count: number;
@@ -51,11 +53,12 @@ export const RELEASE_MARGIN = 30_000;
 const WORKER_MIN_READY_SECONDS = 1;
 
 /**
- * Returns the service's revision hash. It leaves out `ROUTER_URL` and the parts of `DATABASE_URL`, which are derived from other
- * values: pods that lack them get them with the service's next change.
+ * Returns the service's revision hash. It leaves out `ROUTER_URL`, the parts of `DATABASE_URL` and the SQL proxy, which are derived
+ * from other values: pods that lack them get them with the service's next change.
  */
 export function revisionHashOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
-  return kubernetesRevisionHash(service, serviceEnvironment(app, service), revision);
+  const variables = [...serviceEnvironment(app, service), ...primaryWaitVariable(app, service)];
+  return kubernetesRevisionHash(service, variables, revision);
 }
 
 export function serviceObjects(input: ServiceInput): DesiredObject[] {
@@ -237,24 +240,26 @@ function surgeAnnotation(input: ServiceInput): Record<string, string> {
   return startsTogether(input) ? { [ANNOTATIONS.surge]: String(SMALL_SURGE) } : {};
 }
 
-function autoscaler(
-  { app, service, count, isBeingReleased, hasCanary }: ServiceInput,
-  name: string,
-  about: ManifestMeta,
-): Manifest {
+/** Pods that are kept from before an upgrade have no proxy, but their canary has one. */
+function mayRunSqlProxy({ app, service, kept, hasCanary }: ServiceInput): boolean {
+  if (kept === undefined || hasCanary === true) return hasSqlProxy(app, service);
+  return kept.spec?.initContainers?.some(isSqlProxy) === true;
+}
+
+function autoscaler(input: ServiceInput, name: string, about: ManifestMeta): Manifest {
+  const { app, service, count, isBeingReleased, hasCanary } = input;
   const { cpu, memory, max } = service.instances;
   // The autoscaler adds up both versions. They share their CPU load, but their memory would count twice.
   const scaleUp =
     hasCanary === true && memory !== undefined ? { scaleUp: { selectPolicy: 'Disabled' } } : undefined;
-  const metric = (resource: string, share: number | undefined): MetricSpec[] =>
-    share === undefined
-      ? []
-      : [
-          {
-            type: 'Resource',
-            resource: { name: resource, target: { type: 'Utilization', averageUtilization: share } },
-          },
-        ];
+  const metric = (resource: string, share: number | undefined): MetricSpec[] => {
+    if (share === undefined) return [];
+    const source = { name: resource, target: { type: 'Utilization', averageUtilization: share } };
+    // A metric of the whole pod would add the proxy's use and requests to the service's.
+    return mayRunSqlProxy(input)
+      ? [{ type: 'ContainerResource', containerResource: { ...source, container: service.name } }]
+      : [{ type: 'Resource', resource: source }];
+  };
   return manifest('autoscaling/v2 HorizontalPodAutoscaler', name, about, {
     spec: {
       scaleTargetRef: {

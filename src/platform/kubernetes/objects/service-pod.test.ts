@@ -105,7 +105,7 @@ test("a change of a mounted or loaded Secret or ConfigMap changes the revision, 
   assert.notEqual(hashWith({ a: '1' }, { X: '1', Y: '2' }), first);
 });
 
-test('a migration command gets the files, shared volumes and user of its service, but no sidecar', () => {
+test('a migration command gets the files, shared volumes and user of its service, but not its podPatch', () => {
   const web = {
     user: 33,
     files: { '/a': { value: 'text' } },
@@ -118,6 +118,7 @@ test('a migration command gets the files, shared volumes and user of its service
   const { containers } = commandPod(app, app.services[0] ?? assert.fail(), {
     name: 'migrate',
     command: 'migrate',
+    sidecar: undefined,
   });
   assert.deepEqual(
     containers.map(({ volumeMounts, securityContext }) => [

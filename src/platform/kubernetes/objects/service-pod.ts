@@ -14,17 +14,14 @@ import { nonEmpty, defined } from '../../../base/defined.ts';
 import { containerCommand } from '../../../base/shell-command.ts';
 import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';
-import {
-  injectedContainers,
-  SESSION_TOKEN_MOUNT,
-  type InjectedContainerOptions,
-} from './injected-containers.ts';
+import { injectedContainers, type InjectedContainerOptions } from './injected-containers.ts';
 import { ANNOTATIONS, labelsOf, PORTS, selectorOf } from './names.ts';
 import { patchedPod } from './pod-patch.ts';
 import { podMetadata, podSpec, type PodOptions } from './pod.ts';
-import { containerEnvironment, environmentSets, escaped } from './service-environment.ts';
+import { containerEnvironment, environmentSets, escaped, throughSqlProxy } from './service-environment.ts';
 import { gracePeriodSeconds, preStopHook, probes } from './service-lifecycle.ts';
 import { serviceMounts } from './service-mounts.ts';
+import { commandSidecar, SESSION_TOKEN_MOUNT, type SidecarImage } from './sidecar.ts';
 
 export interface InstancePodInput {
   readonly app: App;
@@ -78,7 +75,7 @@ function instanceContainer(
       args: args?.map(escaped),
       workingDir: containerWorkingDir(service),
       envFrom: nonEmpty(environmentSets(service)),
-      env: containerEnvironment(app, service, ipv6),
+      env: throughSqlProxy(app, service, containerEnvironment(app, service, ipv6)),
       ports: nonEmpty(containerPorts(service, usesHandoff)),
       volumeMounts: nonEmpty([...(usesHandoff ? [SESSION_TOKEN_MOUNT] : []), ...mounts]),
     }),
@@ -106,13 +103,16 @@ export interface PodCommand {
   readonly name: string;
   /** A shell command, or the container's `command` exactly as it is to be written. */
   readonly command: string | readonly string[];
+  /** The image of the SQL proxy. Without it, the command connects directly. */
+  readonly sidecar: SidecarImage | undefined;
 }
 
 /**
  * Returns a pod that runs one command with a service's image, environment, files, shared volumes, user and placement. It leaves
- * out `podPatch`, because a sidecar would keep the pod from finishing.
+ * out `podPatch`, because an ordinary sidecar would keep the pod from finishing.
  */
-export function commandPod(app: App, service: Service, { name, command }: PodCommand): PodOptions {
+export function commandPod(app: App, service: Service, { name, command, sidecar }: PodCommand): PodOptions {
+  const direct = containerEnvironment(app, service);
   const { volumes, volumeMounts } = serviceMounts(app, service, false);
   const container: Container = {
     name,
@@ -121,7 +121,7 @@ export function commandPod(app: App, service: Service, { name, command }: PodCom
       command: typeof command === 'string' ? containerCommand(command).map(escaped) : [...command],
       workingDir: containerWorkingDir(service),
       envFrom: nonEmpty(environmentSets(service)),
-      env: containerEnvironment(app, service),
+      env: sidecar === undefined ? direct : throughSqlProxy(app, service, direct),
       volumeMounts: nonEmpty(volumeMounts),
     }),
     resources: resources(service.resources, COMMAND_RESOURCES),
@@ -132,6 +132,7 @@ export function commandPod(app: App, service: Service, { name, command }: PodCom
     ...sharedOptions(service),
     labels: accessLabels(service),
     affinity: besideInstance(app, service),
+    initContainers: sidecar && commandSidecar(app, service, sidecar).initContainers,
     containers: [container],
     volumes,
   };

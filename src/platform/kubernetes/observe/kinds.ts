@@ -41,6 +41,7 @@ export interface ContainerSpec {
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
   readonly name: string;
   readonly image: string;
+  readonly imagePullPolicy?: string;
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
   readonly readinessProbe?: {
     readonly timeoutSeconds?: number;
@@ -61,6 +62,7 @@ export interface Pod extends KubeObject {
     readonly nodeName?: string;
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly affinity?: Readonly<Record<string, unknown>>;
+    readonly initContainers?: readonly ContainerSpec[];
     readonly containers?: readonly ContainerSpec[];
     readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[];
   };

@@ -1,5 +1,5 @@
 /** Explains why a pod is not working, with Kubernetes' own message and a remedy if one is known. Pure. */
-import { SERVICE_LABEL } from '../objects/names.ts';
+import { SERVICE_LABEL, SIDECAR_NAMES } from '../objects/names.ts';
 import { conditionOf, time, type ContainerState, type ContainerStatus, type Pod } from './kinds.ts';
 
 /** Waiting reasons that are unlikely to resolve by themselves. */
@@ -112,15 +112,20 @@ function endProblem(
 }
 
 /** Describes a container's last exit: the cause or exit code, and its last output. */
-function lastExit({ state, lastState }: ContainerStatus, start: StartTime | undefined): string | undefined {
+function lastExit(
+  { name, state, lastState }: ContainerStatus,
+  start: StartTime | undefined,
+): string | undefined {
   const end = state?.terminated ?? lastState?.terminated;
-  return end && join(exitReason(end, start), end.message?.trim());
+  return end && join(exitReason(name, end, start), end.message?.trim());
 }
 
 type Termination = NonNullable<ContainerState['terminated']>;
 
-function exitReason(end: Termination, start: StartTime | undefined): string {
-  if (end.reason === 'OOMKilled') return 'it needed more memory than its limit (raise resources.memory)';
+function exitReason(container: string, end: Termination, start: StartTime | undefined): string {
+  const isSidecar = Object.values<string>(SIDECAR_NAMES).includes(container);
+  const remedy = isSidecar ? 'raise it with podPatch' : 'raise resources.memory';
+  if (end.reason === 'OOMKilled') return `it needed more memory than its limit (${remedy})`;
   if (start !== undefined && failedStartupProbe(end, start))
     return `it was not ready within health.start (${start.seconds}s): ${start.failure}`;
   return `exit code ${end.exitCode}`;

@@ -1,0 +1,70 @@
+/** Runs the SQL proxy for the one account of a pod, and serves its metrics. */
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { Log } from '../../base/log.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { passwordHashes } from '../../database/proxy/protocol/handshake.ts';
+import { remoteNews } from '../../database/proxy/routing/remote-news.ts';
+import { Routes } from '../../database/proxy/routing/routes.ts';
+import { SqlProxy } from '../../database/proxy/sql-proxy.ts';
+import { PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { PROXY_HOST, type SqlProxySettings } from '../../platform/kubernetes/objects/sql-proxy-settings.ts';
+import { addressBehind, addressesOf, keepSeeding } from './find-agents.ts';
+
+const clock = (): number => performance.now();
+
+/** Listens until the signal is aborted. */
+export async function serveSqlProxy(
+  { direct, anyAgent, primaryWait }: SqlProxySettings,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  const routes = new Routes({
+    sourceAt: (agent) => remoteNews(agent, () => direct.password),
+    formerAddress: (role) => ({
+      host: direct.host,
+      port: role === 'reads' ? PORTS.databaseReads : direct.port,
+    }),
+    clock,
+    log,
+  });
+  const hashes = [passwordHashes(direct.password)];
+  const proxy = new SqlProxy({
+    routes,
+    passwords: (user) => (user === direct.user ? hashes : []),
+    isEncrypted: true,
+    primaryWait: () => primaryWait,
+    clock,
+    log,
+  });
+  const metrics = createServer((request, response) => {
+    if (request.url === '/metrics') respondWithMetrics(proxy, response).catch(() => response.destroy());
+    else response.writeHead(404).end();
+  });
+  try {
+    // Migrations take locks that are local to one server, so they never spread.
+    await proxy.listen(direct.user === migratorUser ? 'primary' : 'writes', PROXY_HOST, PORTS.proxyWrites);
+    await proxy.listen('reads', PROXY_HOST, PORTS.proxyReads);
+    // The pod's postStart hook waits for this port, so it comes last.
+    await once(metrics.listen(PORTS.proxyMetrics), 'listening');
+    const seeding = {
+      lookups: [() => addressesOf(direct.host), () => addressBehind(anyAgent, PORTS.state, signal)],
+      seed: (hosts: readonly string[]) => routes.seed(hosts.map((host) => ({ host, port: PORTS.state }))),
+      need: () => ({ isIncomplete: routes.isIncomplete, isAwaited: proxy.waiting.size > 0 }),
+      clock,
+      log,
+    };
+    await keepSeeding(seeding, signal);
+  } finally {
+    metrics.close().closeAllConnections();
+    proxy.close();
+  }
+}
+
+/** The code is loaded at the first scrape, because its memory is paid for in every pod. */
+async function respondWithMetrics(proxy: SqlProxy, response: ServerResponse): Promise<void> {
+  const { exposition, METRICS_CONTENT_TYPE } = await import('../../base/metrics/exposition.ts');
+  const { proxyMetrics } = await import('../../database/proxy/proxy-metrics.ts');
+  const text = await exposition(proxyMetrics(proxy.counts));
+  response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text);
+}

@@ -1,0 +1,28 @@
+/** The settings of the SQL proxy in a pod's sidecar, which it reads from its environment. Pure. */
+import { PRIMARY_WAIT } from '../../../app/service-access.ts';
+import { durationIn, textIn, type Environment } from '../../../base/environment.ts';
+import { parseConnectionUrl, type ConnectionTarget } from '../../../database/connection-url.ts';
+
+/** The address on which the proxy takes SQL. It is not `localhost`, which many clients take for a Unix socket. */
+export const PROXY_HOST = '127.0.0.1';
+
+/** An agent responds on this path with the address of its pod. */
+export const ADDRESS_PATH = '/address';
+
+export interface SqlProxySettings {
+  /** The only account that may log in, and the headless Service with the port that it writes to without a proxy. */
+  readonly direct: ConnectionTarget;
+  /** The name of the Service that leads to any one agent. */
+  readonly anyAgent: string;
+  /** `database.primaryWait`, in ms. */
+  readonly primaryWait: number;
+}
+
+/** @throws UserError that names the missing variable */
+export function sqlProxySettings(env: Environment): SqlProxySettings {
+  return {
+    direct: parseConnectionUrl(textIn(env, 'DATABASE_URL')),
+    anyAgent: textIn(env, 'HOLDFAST_AGENTS'),
+    primaryWait: durationIn(env, 'HOLDFAST_PRIMARY_WAIT', `${PRIMARY_WAIT}ms`),
+  };
+}
