@@ -31,6 +31,25 @@ test("of the application's nodes, the one with the least headroom is reported", 
   assert.deepEqual(found, { node: 'b', processors: 4, busy: 3.5, pods: [usage] });
 });
 
+test("a pod's SQL proxy does not count towards its service", () => {
+  const proxy = { name: 'drain', image: '', ports: [{ name: 'holdfast-proxy', containerPort: 1 }] };
+  const found = fullestOf({
+    pods: [{ ...pod('web-1', 'a'), spec: { nodeName: 'a', initContainers: [proxy] } }],
+    nodes: [node('a')],
+    ofNodes: [used('a', '2')],
+    ofPods: [
+      { metadata: { name: 'web-1' }, containers: [container('1'), { name: 'drain', ...container('500m') }] },
+    ],
+  });
+  assert.deepEqual(
+    found?.pods.map(({ name, service, cpu }) => [name, service, cpu]),
+    [
+      ['web-1', 'web', 1],
+      ['web-1/drain', undefined, 0.5],
+    ],
+  );
+});
+
 test('nothing is reported without metrics', () => {
   assert.equal(
     fullestOf({ pods: [pod('web-1', 'a')], nodes: [node('a')], ofNodes: [], ofPods: [] }),

@@ -8,6 +8,7 @@ import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { sqlProxyContainer } from '../../platform/kubernetes/observe/sql-proxy-container.ts';
 
 export interface PodUsage {
   readonly name: string;
@@ -78,22 +79,30 @@ export function fullestOf({ pods, nodes, ofPods, ofNodes }: Usages): NodeUsage |
   return found.toSorted((a, b) => b.busy / b.processors - a.busy / a.processors)[0];
 }
 
-function usageOf({ metadata }: Pod, ofPods: readonly object[]): PodUsage[] {
-  const used = ofPods.find((metrics) => valueAt(metrics, 'metadata', 'name') === metadata.name);
+/** A pod's SQL proxy is listed apart, or a service with one busy thread would seem to have several. */
+function usageOf(pod: Pod, ofPods: readonly object[]): PodUsage[] {
+  const { name, labels: { [SERVICE_LABEL]: service } = {} } = pod.metadata;
+  const used = ofPods.find((metrics) => valueAt(metrics, 'metadata', 'name') === name);
   const containers = valueAt(used, 'containers');
   if (!Array.isArray(containers)) return [];
+  const proxy = sqlProxyContainer(pod)?.name;
+  const isProxy = (container: unknown): boolean =>
+    proxy !== undefined && valueAt(container, 'name') === proxy;
+  return [
+    {
+      name,
+      ...totalOf(containers.filter((one) => !isProxy(one))),
+      ...(service === undefined ? {} : { service }),
+    },
+    ...containers.filter(isProxy).map((one) => ({ name: `${name}/${proxy}`, ...totalOf([one]) })),
+  ];
+}
+
+function totalOf(containers: readonly unknown[]): Pick<PodUsage, 'cpu' | 'memory'> {
   const sum = (of: 'cpu' | 'memory'): number =>
     containers.reduce(
       (total: number, container) => total + (quantity(valueAt(container, 'usage', of)) ?? 0),
       0,
     );
-  const service = metadata.labels?.[SERVICE_LABEL];
-  return [
-    {
-      name: metadata.name,
-      cpu: sum('cpu'),
-      memory: sum('memory'),
-      ...(service === undefined ? {} : { service }),
-    },
-  ];
+  return { cpu: sum('cpu'), memory: sum('memory') };
 }
