@@ -16,6 +16,9 @@ const WITHIN = 120_000;
 const NAME = 'notes-with-a-name-of-some-length';
 const LONG = 'a-job-whose-name-does-not-fit-beside-it';
 
+/** Succeeds if a server greets it through the SQL proxy, which must be listening when the command starts. */
+const GREETED = `bash -c 'head -c 40 < /dev/tcp/127.0.0.1/$DATABASE_PORT' | grep -a -o MariaDB`;
+
 const JOBS = {
   tick: {
     service: 'web',
@@ -23,7 +26,7 @@ const JOBS = {
     schedule: '* * * * *',
     timeZone: 'Asia/Kolkata',
   },
-  [LONG]: { service: 'web', command: 'echo one; sleep 2; echo two', schedule: '@yearly' },
+  [LONG]: { service: 'web', command: `${GREETED}; sleep 2; echo two`, schedule: '@yearly' },
   slow: { service: 'web', command: 'sleep 600', schedule: '0 6 1 JAN *', timeout: '10s' },
 };
 
@@ -43,7 +46,11 @@ describe('scheduled jobs on a cluster', () => {
 
   const apply = async (jobs: object, annotations: object = {}): Promise<void> => {
     const web = { ...NOTES, instances: { min: 1 }, env: { GREETING: { value: 'hello' } } };
-    await app.applySpec({ services: { web }, router: { instances: 1 }, jobs }, { annotations });
+    const withDatabase = { database: { topology: 'single', memory: '32Mi' }, migrations: { run: GREETED } };
+    await app.applySpec(
+      { services: { web }, router: { instances: 1 }, ...withDatabase, jobs },
+      { annotations },
+    );
   };
   const command = (...args: readonly string[]): Promise<Result> => onCluster(folder, app.namespace, args);
   const cronJobs = async (): Promise<readonly CronJob[]> =>
@@ -55,8 +62,23 @@ describe('scheduled jobs on a cluster', () => {
 
   it('runs a job by hand, with its output and its verdict', async () => {
     const { code, stdout, stderr } = await command('job', 'run', LONG);
-    assert.deepEqual([code, stdout], [0, 'one\ntwo\n'], stderr);
+    assert.deepEqual([code, stdout], [0, 'MariaDB\ntwo\n'], stderr);
     await jobWhen(LONG, ({ last }) => last?.manual === true && last.succeeded);
+  });
+
+  it('ends the pods of a migration command and of `run`, although they have a sidecar', async () => {
+    assert.deepEqual(
+      (await app.pods('migrations')).map(({ status }) => status?.phase),
+      ['Succeeded'],
+    );
+    await app.ready();
+    const where = ['--context', '.', '--namespace', app.namespace];
+    const run = ['run', ...where, 'web', '--', 'sh', '-c', `${GREETED}; exit 4`];
+    const { code, stdout, stderr } = await folder.run(run, WITHIN);
+    assert.deepEqual([code, stdout], [4, 'MariaDB\n'], stderr);
+    await app.until('its pod is gone', WITHIN, async () =>
+      (await app.pods()).every(({ metadata }) => !metadata.name.startsWith(`${NAME}-run-`)),
+    );
   });
 
   it('suspends the schedule during a manual run, refuses a second one, and stops it at its timeout', async () => {

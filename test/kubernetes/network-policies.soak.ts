@@ -23,6 +23,8 @@ const CACHE = {
 const PUBLIC = ['cache:2222', 'router:8080'];
 const SQL = ['database:3306', 'database:3308', 'database:3309'];
 
+const FOR_PROXIES = ['database:3307', 'database:8081'];
+
 /** Prints the ports on which a pod listens, in hexadecimal. */
 const LISTENING = `cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" { sub(/.*:/, "", $2); print $2 }'`;
 /** Takes NAME,ADDRESS,PORT, and prints NAME:PORT for each that accepts a connection. A policy drops the others' packets. */
@@ -133,7 +135,15 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
 
   it('lets each component reach what it needs, and nothing else', async () => {
     const services = ['login:8080', 'community:8080', 'notes:8080'];
-    const shared = [...services, ...SQL, 'cache:6379', 'cache:9121', 'ledger:8082', 'router:8081'];
+    const shared = [
+      ...services,
+      ...SQL,
+      ...FOR_PROXIES,
+      'cache:6379',
+      'cache:9121',
+      'ledger:8082',
+      'router:8081',
+    ];
     const [login, community, router, database, ledger, monitoring] = await Promise.all([
       ...['login', 'community', 'router', 'database', 'ledger'].map(reachedBy),
       reachedFrom('monitoring', 'stranger'),
@@ -143,7 +153,16 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assertReaches(router ?? [], ...services, 'router:1024', 'router:8081');
     assertReaches(database ?? [], ...SQL, 'database:3307', 'database:4567', 'database:8081');
     assertReaches(ledger ?? [], ...SQL, 'ledger:8082');
-    assertReaches(monitoring ?? [], ...services, 'cache:9121', 'database:8081', 'ledger:8082', 'router:8081');
+    const proxies = ['cache', 'community', 'login', 'notes'].map((service) => `${service}:23380`);
+    assertReaches(
+      monitoring ?? [],
+      ...services,
+      ...proxies,
+      'cache:9121',
+      'database:8081',
+      'ledger:8082',
+      'router:8081',
+    );
   });
 
   it('lets a trial Job ask the database servers for their version', async () => {
@@ -166,13 +185,13 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     );
     assert.match(await app.must('backup', 'now'), /stored/);
     assert.match(await app.must('database', 'shell', '-e', 'SELECT 6 * 7'), /42/);
-    const connect = `: < /dev/tcp/community-database/3306 && echo connected`;
+    const connect = `: < /dev/tcp/community-database/3306 && head -c 40 < /dev/tcp/$DATABASE_HOST/$DATABASE_PORT`;
     const where = ['--context', '.', '--namespace', 'isolated'];
     const { stdout, stderr } = await app.folder.run(
       ['run', ...where, 'community', '--', 'bash', '-c', connect],
       WITHIN,
     );
-    assert.match(stdout, /connected/, stderr);
+    assert.match(stdout, /MariaDB/, stderr);
   });
 
   it('has doctor find that they are enforced, and leave nothing behind', async () => {
@@ -190,7 +209,10 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     await findTargets();
     const isOfData = (target: string): boolean => /^(database|ledger):/.test(target);
     assert.deepEqual((await reachedBy('cache')).filter(isOfData), []);
-    assert.deepEqual((await reachedBy('login')).filter(isOfData), [...SQL, 'ledger:8082']);
+    assert.deepEqual(
+      (await reachedBy('login')).filter(isOfData),
+      [...SQL, ...FOR_PROXIES, 'ledger:8082'].toSorted(),
+    );
   });
 
   it('has none only while its file declines them', async () => {

@@ -55,7 +55,7 @@ async function writeConfig(cluster: TestCluster, folder: string): Promise<boolea
   const config = parse(
     String(gunzipSync(Buffer.from(packed, 'base64'))).replaceAll('$(SHARD)', '0'),
   ) as Config;
-  if (config.scrape_configs?.length !== 4) return false;
+  if (config.scrape_configs?.length !== 5) return false;
   for (const discovery of config.scrape_configs.flatMap((job) => job.kubernetes_sd_configs))
     Object.assign(discovery, { kubeconfig_file: cluster.kubeconfig });
   await writeFile(join(folder, 'rules.yaml'), rules);
@@ -112,6 +112,7 @@ test("the chart's PodMonitors find every component with its labels, and its rule
   await finds(`count(up{${labels}, pod=~".*ledger.*"} == 1) == 2`);
   await finds(`up{${labels}, member="community-database-0"} == 1`);
   await finds(`holdfast_component_ready{component="database", ${labels}} == 1`);
+  await finds(`count(holdfast_sql_proxy_connections{${labels}, service="login"}) == 2`);
   await finds('absent(up == 0)');
   const { groups } = await api<{ groups: { rules: { name: string; lastError?: string }[] }[] }>('rules');
   assert.deepEqual(

@@ -114,6 +114,33 @@ describe('WordPress', () => {
     );
   });
 
+  it('fails no request in switchovers', async (t) => {
+    await blog.folder.edit('topology: single', 'topology: replication');
+    await blog.must('deploy');
+    const [results, end] = [[] as boolean[], new AbortController()];
+    const keepReading = async (): Promise<void> => {
+      while (!end.signal.aborted) {
+        const response = await fetch(`${url}?rest_route=/wp/v2/posts`).catch(() => undefined);
+        // After a failed query, WordPress responds with 200 and an empty list.
+        results.push((await response?.text())?.includes('Hello world') === true);
+      }
+    };
+    const readers = [keepReading(), keepReading()];
+    try {
+      for (let count = 0; count < 3; count += 1) {
+        await blog.untilHealthy('database');
+        await blog.must('database', 'switchover');
+        await call('wp.newPost', struct({ post_title: `Draft ${count}` }));
+      }
+    } finally {
+      end.abort();
+      await Promise.all(readers);
+    }
+    const failed = results.filter((isServed) => !isServed).length;
+    t.diagnostic(`${failed} of ${results.length} requests failed`);
+    assert.equal(failed, 0);
+  });
+
   it('names the keys for an image that runs as root, and runs it with the opt-in', async () => {
     const yaml =
       'name: plain\nservices:\n  web: { image: "wordpress:6-apache", port: 80, health: { tcp: true }, instances: { min: 1 } }\nrouter: { instances: 1 }\n';

@@ -65,7 +65,7 @@ export async function live({ application, events, seed, fault }: Life, program =
   };
   try {
     await step('first start', () => start(owner));
-    if (application.upgrade) await step('upgrade', () => place.upgrade().then(() => owner.up()));
+    if (application.upgrade) await step('upgrade', () => upgrade(owner));
     for (const name of events) await step(name, () => ({ ...EVENTS, ...CLOUD_EVENTS })[name](owner, random));
     if (fault !== undefined) await step('fault', () => owner.exits(0, fault));
     await step('audit', () => audit(owner));
@@ -91,6 +91,37 @@ async function start(owner: Owner): Promise<void> {
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
   }
   if (owner.application.isOnCloud) await heedDoctor(owner);
+  await owner.up();
+}
+
+/** On a cluster, the new controller must keep the services' pods and run no migration Job again. */
+async function upgrade(owner: Owner): Promise<void> {
+  const { cluster } = owner.place;
+  const uids = async (kind: string, selector: string): Promise<string | undefined> =>
+    cluster?.kubectl([
+      '--namespace=bank',
+      'get',
+      kind,
+      '-l',
+      selector,
+      '-o=jsonpath={.items[*].metadata.uid}',
+    ]);
+  const kept = (): Promise<unknown[]> =>
+    Promise.all([uids('pods', 'holdfast.dev/service'), uids('jobs', 'app.kubernetes.io/name=migrations')]);
+  const before = await kept();
+  await owner.place.upgrade();
+  if (cluster !== undefined) {
+    // A deploy may build another image, so this is checked before it.
+    await cluster.kubectl([
+      '--namespace=bank',
+      'wait',
+      '--for=create',
+      'service/bank-database-agents',
+      '--timeout=120s',
+    ]);
+    await owner.untilHealthy();
+    assert.deepEqual(await kept(), before);
+  }
   await owner.up();
 }
 

@@ -19,8 +19,11 @@ export class Writer extends LoadLoop {
   /** All that was not acknowledged. */
   readonly refused: string[] = [];
 
-  private constructor(url: string, token: string, to: string) {
+  readonly #answerWithin: number;
+
+  private constructor(url: string, token: string, to: string, answerWithin: number) {
     super();
+    this.#answerWithin = answerWithin;
     let last = performance.now();
     this.repeat(async (round) => {
       const key = `payment-${round}`;
@@ -34,9 +37,14 @@ export class Writer extends LoadLoop {
   }
 
   /** @param from must stay logged in only for its token, which every community instance accepts */
-  static async start(url: string, from: string, to: string): Promise<Writer> {
+  static async start(
+    url: string,
+    from: string,
+    to: string,
+    answerWithin = ANSWER_WITHIN_MS,
+  ): Promise<Writer> {
     const [session] = await logIn(url, [from], PASSWORD);
-    return new Writer(url, session?.token ?? '', to);
+    return new Writer(url, session?.token ?? '', to, answerWithin);
   }
 
   /** Waits for a dozen more acknowledged payments. */
@@ -57,7 +65,7 @@ export class Writer extends LoadLoop {
           'idempotency-key': key,
         },
         body: JSON.stringify(body),
-        signal: AbortSignal.timeout(ANSWER_WITHIN_MS),
+        signal: AbortSignal.timeout(this.#answerWithin),
       });
       const text = await response.text();
       if (response.status !== 201) this.refused.push(`${response.status} ${text.slice(0, 100)}`);
