@@ -36,7 +36,7 @@ export const pods: Bench = {
       ['router', await pidsOf(await app.pods('router'))],
       ['database', await pidsOf(await app.pods('database'))],
       ['ledger', await pidsOf(await app.pods('ledger'))],
-      ['drain', await pidsOf(await app.pods('login'), ' drain')],
+      ['drain', await pidsOf(await app.pods('login'), ' sidecar')],
     ]);
     progress('at rest');
     await delay(SETTLE_MS);
