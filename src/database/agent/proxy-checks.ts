@@ -36,6 +36,8 @@ export interface CheckedMember {
   noteLag(isBehind: boolean): number;
 }
 
+type CheckedReplica = Pick<CheckedMember, 'differs' | 'recentState' | 'noteLag'>;
+
 const NO: CheckResult = ['no', 503];
 /**
  * A replica that lags keeps its connections for this many ms. That outlasts a switchover or a burst of writes, after which a pool
@@ -79,7 +81,7 @@ async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<C
 }
 
 /** Returns what the member offers the SQL proxies' reads. Their sessions can leave a replica that lags without being cut. */
-export async function replicaAccess(member: CheckedMember): Promise<Access> {
+export async function replicaAccess(member: CheckedReplica): Promise<Access> {
   const [text, status] = replicaResult(member, await member.recentState(), MAX_READ_LAG);
   if (status === 503) return text === 'behind' ? 'draining' : 'closed';
   return status === 200 ? 'open' : 'full';
@@ -87,7 +89,7 @@ export async function replicaAccess(member: CheckedMember): Promise<Access> {
 
 /** @param most the largest acceptable lag in seconds */
 function replicaResult(
-  member: CheckedMember,
+  member: CheckedReplica,
   { role, applies, behind = Infinity }: MemberState,
   most: number,
 ): CheckResult {

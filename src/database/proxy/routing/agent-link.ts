@@ -1,8 +1,9 @@
 /** A proxy's side of the news: it follows one agent, and keeps that server's route up to date. */
 import { PassThrough } from 'node:stream';
 import { sleep } from '../../../base/sleep.ts';
+import { isUsable } from './news-feed.ts';
 import type { News, NewsSource, Report } from './news.ts';
-import type { Route } from './route-table.ts';
+import { newRoute, type Route } from './route-table.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -11,7 +12,7 @@ const TIMING = {
   longestRetry: 500,
   /** After this long without a response, the connection may be dead although the agent is not. */
   response: 5_000,
-  /** How long the news of a server that is not the primary counts as confirmed. */
+  /** How long the news of a replica or a co-writer counts as confirmed. */
   confirmed: 1_000,
   /** The least time between two requests, if the first one got no grant. */
   askAgain: 50,
@@ -39,14 +40,7 @@ export class AgentLink {
 
   constructor(options: AgentLinkOptions) {
     this.#options = options;
-    this.route = {
-      host: options.host,
-      news: undefined,
-      confirmedUntil: 0,
-      askedAt: undefined,
-      retryAt: 0,
-      sessions: 0,
-    };
+    this.route = newRoute(options.host);
     void this.#run();
   }
 
@@ -63,6 +57,12 @@ export class AgentLink {
     if (this.#call === undefined) return;
     this.#askedAt = now;
     this.#call.reports.write({ ...this.#reported, asks: true } satisfies Report);
+  }
+
+  /** Called while a session waits. A single server's grant is long, and its agent may be gone without having closed the connection. */
+  probe(now: number): void {
+    if (now >= this.route.confirmedUntil) this.#renewAt = 0;
+    this.renew(now);
   }
 
   /** Tells the agent that the proxy has acted on its news. */
@@ -106,15 +106,19 @@ export class AgentLink {
 
   #receive(news: News): void {
     const [{ route }, now, askedAt] = [this, this.#options.clock(), this.#askedAt];
-    const becomesPrimary = news.primary !== 'closed' && (route.news?.primary ?? 'closed') === 'closed';
     [route.news, route.retryAt, this.isConnected] = [news, 0, true];
+    // The agent counts on this as soon as the proxy has reported the turn.
+    if (!isUsable(news.primary)) route.grantedUntil = 0;
     if (news.grant !== undefined && askedAt !== undefined) {
       const lasts = news.primary === 'closed' ? TIMING.confirmed : news.grant;
-      [route.confirmedUntil, route.askedAt, this.#askedAt] = [askedAt + lasts, undefined, undefined];
+      if (isUsable(news.primary)) route.grantedUntil = askedAt + news.grant;
+      [route.confirmedUntil, route.askedAt, this.#askedAt] = [
+        askedAt + TIMING.confirmed,
+        undefined,
+        undefined,
+      ];
       this.#renewAt = askedAt + Math.max(lasts / 2, TIMING.askAgain);
     } else {
-      // The confirmation of a replica is no grant.
-      if (becomesPrimary) route.confirmedUntil = 0;
       this.#renewAt = 0;
       this.renew(now);
     }
@@ -127,7 +131,7 @@ export class AgentLink {
     this.#call?.reports.destroy();
     [this.#call, this.#askedAt, this.#renewAt, this.isConnected] = [undefined, undefined, 0, false];
     this.#reported = { seen: 0, settled: 0 };
-    this.route.confirmedUntil = 0;
+    [this.route.grantedUntil, this.route.confirmedUntil] = [0, 0];
     this.route.askedAt ??= this.#options.clock();
   }
 }

@@ -181,6 +181,8 @@ export function isUsable(access: Access): boolean {
 
 /** No other server can replace a single one, so a slow agent need not stop its sessions. In ms. */
 const SINGLE_GRANT = 3_600_000;
+/** Its sessions move to the agent at a new address when the one at the former has been silent for this many ms. */
+const SINGLE_TIMEOUT = 2_000;
 
 /** Returns the feed of a database's only server. */
 export function singleServerFeed(
@@ -189,7 +191,7 @@ export function singleServerFeed(
 ): NewsFeed {
   return new NewsFeed({
     offer: () => ({ primary: server().access, coWriter: 'closed', replica: 'closed', epoch: 0 }),
-    about: () => ({ port: server().port, peers: [], timeout: SINGLE_GRANT }),
+    about: () => ({ port: server().port, peers: [], timeout: SINGLE_TIMEOUT }),
     grant: () => SINGLE_GRANT,
     clock,
   });

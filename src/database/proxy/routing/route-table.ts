@@ -11,13 +11,18 @@ import type { Access, News, Role } from './news.ts';
 export interface Route {
   readonly host: string;
   news: News | undefined;
-  /** Until when the news counts as confirmed. For the primary, this is its grant. */
+  /** Until when the server may be used as the primary, and until when as a replica or a co-writer. */
+  grantedUntil: number;
   confirmedUntil: number;
   /** Since when the agent owes a response. */
   askedAt: number | undefined;
   /** After a failed connection, no new one is tried before this time. */
   retryAt: number;
   sessions: number;
+}
+
+export function newRoute(host: string, news?: News): Route {
+  return { host, news, grantedUntil: 0, confirmedUntil: 0, askedAt: undefined, retryAt: 0, sessions: 0 };
 }
 
 export type Verdict =
@@ -41,11 +46,39 @@ export function verdictOf(routes: readonly Route[], route: Route, role: Role, no
   const key = OWN_ACCESS[role];
   if (key !== undefined && news[key] !== 'closed')
     return asSecondary(routes, route, { role, access: news[key] }, now);
-  if (news.primary === 'closed') return { cut: 'its server has lost its role' };
-  const verdict = verdictFor(news.primary, route.confirmedUntil > now);
+  const standing = standingOf(routes, route, now);
+  if (standing === 'replaced') return { cut: 'its server has lost its role' };
+  const verdict = verdictFor(news.primary, standing === 'sole' && route.grantedUntil > now);
   const hasBetter =
     verdict === 'use' && key !== undefined && routes.some((one) => takesSessions(one, key, now));
   return hasBetter ? 'improve' : verdict;
+}
+
+/**
+ * Compares a server's claim to be the primary with the others', because an agent that hangs or is cut off never withdraws its own. The
+ * later epoch wins while its agent responds. A new database begins at a low epoch, so a grant also wins over an agent that is silent.
+ */
+function standingOf(routes: readonly Route[], route: Route, now: number): 'sole' | 'contested' | 'replaced' {
+  const { news } = route;
+  if (news === undefined || news.primary === 'closed') return 'replaced';
+  let isContested = false;
+  for (const other of routes) {
+    const rival = rivalNews(other, news, now);
+    if (rival === undefined) continue;
+    if (rival.epoch > news.epoch || outlasts(other, route, now)) return 'replaced';
+    isContested ||= rival.epoch === news.epoch && isUsable(rival.primary);
+  }
+  return isContested ? 'contested' : 'sole';
+}
+
+function outlasts(other: Route, route: Route, now: number): boolean {
+  return other.grantedUntil > now && isSilent(route, now);
+}
+
+function rivalNews(other: Route, own: News, now: number): News | undefined {
+  const { news } = other;
+  const isRival = news !== undefined && news.primary !== 'closed' && news.run !== own.run;
+  return isRival && !isSilent(other, now) ? news : undefined;
 }
 
 /** Reads may be stale anyway, and Galera itself keeps writers apart, so the agent's silence only suggests that the server hangs too. */
@@ -77,8 +110,12 @@ function silenceOf({ askedAt, news }: Route, now: number): number {
   return askedAt === undefined || news === undefined ? 0 : (now - askedAt) / news.timeout;
 }
 
+function isSilent(route: Route, now: number): boolean {
+  return silenceOf(route, now) >= LEAVE;
+}
+
 function takesSessions(route: Route, key: 'coWriter' | 'replica', now: number): boolean {
-  return route.news?.[key] === 'open' && route.retryAt <= now && silenceOf(route, now) < LEAVE;
+  return route.news?.[key] === 'open' && route.retryAt <= now && !isSilent(route, now);
 }
 
 /** Returns the server for a session that has none. Reads and co-writers' sessions go to the primary if no other server takes them. */
@@ -91,23 +128,8 @@ export function choose(routes: readonly Route[], role: Role, now: number): Route
     news?.primary === 'open' &&
     retryAt <= now &&
     (key === undefined || !['draining', 'paused'].includes(news[key]));
-  const primaries = routes.filter(isOpen);
+  const primaries = routes.filter((route) => isOpen(route) && standingOf(routes, route, now) === 'sole');
   return (
-    primaries.find((route) => route.confirmedUntil > now) ??
-    primaries.find((route) => silenceOf(route, now) < LEAVE)
+    primaries.find((route) => route.grantedUntil > now) ?? primaries.find((route) => !isSilent(route, now))
   );
-}
-
-/**
- * Closes the servers that `route` has replaced as the primary, whose own agents may hang. A lease that was lost starts at a low epoch
- * again, so a valid grant also outranks one that has expired.
- */
-export function closeReplaced(routes: readonly Route[], route: Route, now: number): void {
-  const { news, confirmedUntil } = route;
-  if (news === undefined || !isUsable(news.primary)) return;
-  for (const other of routes) {
-    if (other.news === undefined || other.news.run === news.run || other.news.primary === 'closed') continue;
-    if (other.news.epoch < news.epoch || (confirmedUntil > now && other.confirmedUntil <= now))
-      other.news = { ...other.news, primary: 'closed' };
-  }
 }

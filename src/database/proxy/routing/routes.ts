@@ -5,7 +5,7 @@ import { hostAndPort } from '../../../base/host-and-port.ts';
 import type { Log } from '../../../base/log.ts';
 import { AgentLink } from './agent-link.ts';
 import type { AgentAddress, News, NewsSource, Role } from './news.ts';
-import { choose, closeReplaced, verdictOf, type Route, type Verdict } from './route-table.ts';
+import { choose, newRoute, verdictOf, type Route, type Verdict } from './route-table.ts';
 
 /** A server that has refused a connection gets the next one after this many ms. */
 const RETRY_DELAY = 100;
@@ -77,7 +77,7 @@ export class Routes {
 
   /** Asks every agent, for a session that waits. */
   renewAll(): void {
-    for (const link of this.#links.values()) link.renew(this.#options.clock());
+    for (const link of this.#links.values()) link.probe(this.#options.clock());
   }
 
   noteRefusal(route: Route): void {
@@ -109,14 +109,7 @@ export class Routes {
       peers: [],
       timeout: 0,
     };
-    const route = this.#former.get(role) ?? {
-      host,
-      news,
-      confirmedUntil: 0,
-      askedAt: undefined,
-      retryAt: 0,
-      sessions: 0,
-    };
+    const route = this.#former.get(role) ?? newRoute(host, news);
     this.#former.set(role, route);
     return route.retryAt <= this.#options.clock() ? route : undefined;
   }
@@ -143,9 +136,8 @@ export class Routes {
       host: agent.host,
       source: sourceAt(agent),
       clock,
-      onChange: ({ route }) => {
+      onChange: () => {
         this.#failures.delete(link);
-        closeReplaced(this.#routes, route, clock());
         this.#relink();
         this.onChange();
       },
