@@ -38,6 +38,7 @@ async function stopMember(self: 'a' | 'b', story: Story) {
     },
   };
   await new MemberLifecycle({
+    clients: { drainServer: async () => undefined, resume: () => undefined },
     self,
     desired: 'replication',
     others: self === 'a' ? [{ id: 'b' }] : [{ id: 'a' }, { id: 'c' }],
@@ -157,6 +158,7 @@ test('a Galera primary commits a restore although a joining server would hang it
     close: () => undefined,
   };
   await new MemberLifecycle({
+    clients: { drainServer: async () => undefined, resume: () => undefined },
     self: 'a',
     desired: 'galera',
     isArchived: true,

@@ -75,6 +75,7 @@ function memberWith(context: Context): GaleraMember {
       run: start,
       process,
     },
+    clients: { drainPrimary: () => true, resumePrimary: () => undefined },
     clock,
     log: context.log ?? (() => undefined),
   } as unknown as GaleraDependencies);
