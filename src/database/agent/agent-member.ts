@@ -21,6 +21,7 @@ import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
 import type { GaleraOptions } from '../galera/options.ts';
 import { requireGalera } from '../galera/provider.ts';
+import { ApplyBlockers } from '../replication/apply-blockers.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
 import { ReplicationMember } from '../replication/replication-member.ts';
 import type { ChildServer } from '../server/child-server.ts';
@@ -82,6 +83,7 @@ export class AgentMember {
   readonly #server: AgentServer;
   readonly #errantFiles: ErrantFiles;
   readonly #disk: DiskWatch;
+  readonly #blockers: ApplyBlockers;
   readonly #tables: TableWatch;
   readonly #repair: OwnRepair;
   readonly #lifecycle: MemberLifecycle;
@@ -138,6 +140,7 @@ export class AgentMember {
       clock,
     };
     this.#disk = new DiskWatch(maintenance);
+    this.#blockers = new ApplyBlockers(maintenance);
     this.#tables = new TableWatch({ ...maintenance, others: () => this.#lifecycle.otherStates() });
     this.events = new EventKeeper({
       ...maintenance,
@@ -267,6 +270,7 @@ export class AgentMember {
       replicaAccounts: () => this.logins.replicas.map(({ user }) => user),
       upstream: async (member) => this.logins.upstream(member),
       server: this.#server,
+      blockers: this.#blockers,
       logged: ({ id }) => this.peers.logged(id),
       fetchRunning: async (member) => {
         const state = await this.#lifecycle.stateOf(member);
@@ -392,6 +396,7 @@ export class AgentMember {
     const warnings = [
       ...(server.state === 'ready' && server.problem !== undefined ? [server.problem] : []),
       ...this.#disk.warnings,
+      ...this.#blockers.warnings,
       ...this.#tables.warnings,
       ...this.events.warnings,
       ...peers.filter((one) => one !== cause),

@@ -2,6 +2,7 @@
 import type { Account } from '../accounts.ts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberAddress, MemberServer, Upstream } from '../cluster/member.ts';
+import type { ApplyBlockers } from './apply-blockers.ts';
 
 export interface ReplicationDependencies extends MemberDependencies {
   readonly node?: string | undefined;
@@ -14,6 +15,7 @@ export interface ReplicationDependencies extends MemberDependencies {
   /** Returns the current connection settings for replicating from a member. */
   readonly upstream: (member: MemberAddress) => Promise<Upstream>;
   readonly server: MemberServer;
+  readonly blockers: Pick<ApplyBlockers, 'check'>;
   /** Like `fetchState`, but also returns undefined if the member has no running server. */
   readonly fetchRunning: MemberDependencies['fetchState'];
   /**

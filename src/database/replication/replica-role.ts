@@ -76,6 +76,8 @@ export class ReplicaRole {
   #refusal: string | undefined;
   #lag = new ApplyLag();
   #measuredAt = -Infinity;
+  /** The sequence number of the last applied transaction at that time. */
+  #applied = 0;
   #upstreamLag = { seconds: 0, at: -Infinity };
   /** The relay log of the server's last run could not be applied. */
   #lacksRelayLog = false;
@@ -194,6 +196,7 @@ export class ReplicaRole {
   async #apply(received: string, session: RunningServer['session']): Promise<boolean> {
     if (received === '') return true;
     for (;;) {
+      this.#deps.blockers.check({ isUrgent: true });
       if (await hasApplied(received, session)) return true;
       if ((await replicaStatus(session))?.applies !== true) return false;
       this.#deps.log(`applies its relay log up to ${received}`);
@@ -246,11 +249,21 @@ export class ReplicaRole {
     this.#measuredAt = clock();
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
+    this.#noteProgress(applied, status, lease);
     // Once the replica has caught up, it again has everything that its lost relay log held.
     this.#hasCaughtUp = applied >= sequenceOf(lease.position) && this.#isVerified && status.behind === 0;
     if (this.#upstreamLag.seconds === 0 && clock() - this.#upstreamLag.at < NO_LAG_INTERVAL) return;
     const seconds = upstream.id === lease.primary ? 0 : ((await fetchRunning(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
+  }
+
+  /** The other replicas read from the standby, so a switchover to one of them waits for the standby too. */
+  #noteProgress(applied: number, status: ReplicaStatus, { standby, wanted }: DatabaseLease): void {
+    const { self, blockers } = this.#deps;
+    const isStuck = status.applies && applied === this.#applied && applied < sequenceOf(status.received);
+    const isAwaited = standby === null || wanted === self.id || (wanted !== null && standby.id === self.id);
+    this.#applied = applied;
+    if (isStuck) blockers.check({ isUrgent: isAwaited });
   }
 
   /**
@@ -259,19 +272,15 @@ export class ReplicaRole {
    * @returns false if they are not applied yet
    */
   async #connect(upstream: Upstream, { session }: RunningServer): Promise<boolean> {
-    const status = await replicaStatus(session);
-    if (status?.applies === true && status.follows === addressKey(upstream)) {
-      if (isDeepStrictEqual(upstream, this.#upstream)) {
-        await session.run('START SLAVE IO_THREAD');
-        return true;
-      }
-      await session.run('STOP SLAVE IO_THREAD');
-      const received = (await replicaStatus(session))?.received ?? '';
-      if (received !== '' && !(await hasApplied(received, session))) {
-        await session.run('START SLAVE IO_THREAD');
-        return false;
-      }
+    const { applies = false, follows } = (await replicaStatus(session)) ?? {};
+    const isSame = applies && follows === addressKey(upstream);
+    if (isSame && isDeepStrictEqual(upstream, this.#upstream)) {
+      await session.run('START SLAVE IO_THREAD');
+      return true;
     }
+    // STOP SLAVE waits for an applier that waits for a lock.
+    if (applies) this.#deps.blockers.check({ isUrgent: true });
+    if (isSame && !(await stopIfApplied(session))) return false;
     await changeUpstream(session, upstream);
     if (this.#isVerified) await startReplicating(session);
     else this.#position = { kind: 'probing', probe: await probeUpstream(session) };
@@ -347,6 +356,15 @@ export class ReplicaRole {
     const state = await fetchRunning(upstream);
     return state === undefined || sequenceOf(state.gtid) < (await binlogSequence(session));
   }
+}
+
+/** Stops receiving if the relay log can be applied in a moment, and returns whether it has. */
+async function stopIfApplied(session: RunningServer['session']): Promise<boolean> {
+  await session.run('STOP SLAVE IO_THREAD');
+  const received = (await replicaStatus(session))?.received ?? '';
+  if (received === '' || (await hasApplied(received, session))) return true;
+  await session.run('START SLAVE IO_THREAD');
+  return false;
 }
 
 async function hasApplied(received: string, session: RunningServer['session']): Promise<boolean> {

@@ -42,9 +42,9 @@ const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
   ],
 ];
 
-/** Errors that are only consequences of other errors. */
+/** Errors that are only consequences of other errors, or that stop no server. */
 const consequences =
-  /^(?:Aborting|Plugin '\w+' registration as|Unknown\/unsupported storage engine|Could not open mysql\.plugin|Failed to initialize plugins|\S+: Error on close of)/;
+  /^(?:Aborting|Plugin '\w+' registration as|Unknown\/unsupported storage engine|Could not open mysql\.plugin|Failed to initialize plugins|\S+: Error on close of|.*metadata_lock_info)/;
 
 /** Explains an unexpected exit, and quotes the most relevant line of the log. */
 export function diagnose({ code, signal, log, wasKilled }: ServerExit): string {

@@ -124,6 +124,7 @@ export class SimulatedAgent {
         ...account(`holdfast-replica-${this.address.id}`),
       }),
       server: this.replicationServer(),
+      blockers: { check: () => undefined },
       fetchRunning,
       logged: async (member) => {
         if ((await fetchRunning(member)) === undefined) throw new Error(`${member.id} does not respond`);
