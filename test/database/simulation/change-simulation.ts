@@ -84,7 +84,7 @@ class ChangeSimulation {
     };
     for (const number of [1, 2, 3])
       this.#agents.push(Object.assign(new ChangingAgent(number, context), { desired: this.#desired }));
-    this.#clients = new SimulatedClients({ time, random, isQuiet: false }, this.#agents, 1);
+    this.#clients = new SimulatedClients({ ...context, store: this.#store, isQuiet: false });
   }
 
   readonly #say = (line: string): void => void this.#log.push(`${Math.round(this.#time.now)} ${line}`);
@@ -213,6 +213,7 @@ class ChangeSimulation {
       random.pick(DURATIONS),
     ];
     const { process, number } = agent;
+    if (random.next() < 0.4) this.#clients.proxy.fail(agent, random.pick(DURATIONS));
     const faults: Readonly<Record<string, () => unknown>> = {
       'its server is killed': () => agent.killServer(),
       'its agent is killed': () => agent.kill(),
@@ -261,7 +262,7 @@ class ChangeSimulation {
       const isDone =
         store.lease.topology === this.#desired &&
         this.#agents.every(({ restored }) => restored === undefined);
-      if (!isDone || !this.#isHealthy) return false;
+      if (!isDone || !this.#isHealthy || !clients.proxy.isServing) return false;
       if (epoch !== store.lease.epoch)
         [epoch, acknowledged, latest] = [store.lease.epoch, clients.acknowledged, undefined];
       const write = (latest ??= clients.acknowledged > acknowledged ? clients.latest : undefined);

@@ -11,7 +11,7 @@ import { connectToNode, SLOW_STEP, startNode, take } from './galera-agent.ts';
 import { SimulatedAgent, type AgentSurroundings, type MemberView } from './simulated-agent.ts';
 import { SimulatedData, type Transaction } from './simulated-data.ts';
 import { GaleraNode, type SimulatedGalera } from './simulated-galera.ts';
-import { NO_CLIENTS } from '../proxy/no-clients.ts';
+import type { SqlServer } from './simulated-sql-proxy.ts';
 
 /** The longest durations of a file operation and of a clean shutdown, in ms. */
 const FILE_STEP = 20;
@@ -47,6 +47,10 @@ export class ChangingAgent extends SimulatedAgent {
     this.#context = context;
   }
 
+  override get sqlServer(): SqlServer | undefined {
+    return this.node?.isAlive === true ? this.node : this.server;
+  }
+
   override kill(): void {
     super.kill();
     this.node?.kill();
@@ -64,7 +68,11 @@ export class ChangingAgent extends SimulatedAgent {
   }
 
   protected override launch(proxies: ProxyRoutes): MemberView {
-    const [context, shared, { desired }] = [this.#context, this.dependencies(proxies), this];
+    const news = this.newNews(
+      () => lifecycle.member,
+      () => lifecycle.keeper,
+    );
+    const [context, shared, { desired }] = [this.#context, this.dependencies(proxies, news), this];
     const replication = this.replicationServer();
     const onFiles = <Result>(act: () => Result): Promise<Result> => take(context, FILE_STEP).then(act);
     this.#stop = new AbortController();
@@ -81,7 +89,7 @@ export class ChangingAgent extends SimulatedAgent {
         kill: () => this.killServer(),
       },
       stopServer: () => this.#shutDown(),
-      clients: NO_CLIENTS,
+      clients: news,
       newKeeper: (generation) => this.newKeeper(generation),
       newMember: (topology, keeper) => {
         const deps = { ...shared, keeper, fetchState: (member: MemberAddress) => lifecycle.stateOf(member) };

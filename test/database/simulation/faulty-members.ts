@@ -2,9 +2,13 @@
 import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
 import type { LeaseChange } from '../../../src/database/cluster/lease.ts';
+import { NewsFeed } from '../../../src/database/proxy/routing/news-feed.ts';
+import type { News } from '../../../src/database/proxy/routing/news.ts';
+import { Routes } from '../../../src/database/proxy/routing/routes.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { ChangingAgent } from './changing-agent.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
+import { NewsCall } from './simulated-news.ts';
 import type { Scenario } from './simulation.ts';
 
 type Break = () => void;
@@ -17,6 +21,8 @@ function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: Pr
 // The originals are called with their own `this`.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { change } = LeaseKeeper.prototype;
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
+const { verdict } = Routes.prototype;
 
 /** Makes every change of the lease set these fields too. */
 function alsoWriting(fields: LeaseChange): Break {
@@ -98,5 +104,44 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     makeFaulty: replacing(ProxyRoutes.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),
+  },
+  'an SQL proxy that ignores its grant': {
+    seed: 1,
+    scenario: 'unheard failover',
+    finding: /had replaced it/,
+    makeFaulty: replacing(Routes.prototype, 'verdict', {
+      value: function (this: Routes, ...[route, ...others]: Parameters<typeof verdict>) {
+        const found = verdict.call(this, route, ...others);
+        return found === 'wait' && route.news?.primary === 'open' ? 'use' : found;
+      },
+    }),
+  },
+  'a grant that is counted from the response': {
+    seed: 1,
+    scenario: 'unheard failover',
+    finding: /had replaced it/,
+    makeFaulty: replacing(NewsCall.prototype, 'deliver', {
+      value: function (this: NewsCall, news: News, waited: number) {
+        this.news.write(news.grant === undefined ? news : { ...news, grant: news.grant + waited });
+      },
+    }),
+  },
+  'a switchover that does not wait for the grants to end': {
+    seed: 1,
+    scenario: 'unheard switchover',
+    finding: /had replaced it/,
+    makeFaulty: replacing(NewsFeed.prototype, 'withdrawn', { value: () => Promise.resolve() }),
+  },
+  'a switchover that does not drain the sessions': {
+    seed: 1,
+    scenario: 'harmless events',
+    finding: /was cut|is read-only/,
+    makeFaulty: replacing(NewsFeed.prototype, 'drainPrimary', { value: () => true }),
+  },
+  'a drain that is never resumed': {
+    seed: 1,
+    scenario: 'harmless events',
+    finding: /waits although/,
+    makeFaulty: replacing(NewsFeed.prototype, 'resume', { value: () => undefined }),
   },
 };

@@ -9,7 +9,7 @@ import type { ServerRow, ServerSession } from '../../../src/database/server/serv
 import { SimulatedProcess } from '../../simulation/virtual-time.ts';
 import type { PowerCutParts } from './power-cut.ts';
 import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
-import { NO_CLIENTS } from '../proxy/no-clients.ts';
+import { SimulatedNews } from './simulated-news.ts';
 
 /** The longest durations of a request, and of a recovery, a start or a clone, in ms. */
 const REQUEST = 6;
@@ -34,11 +34,16 @@ export class GaleraAgent {
   #member: GaleraMember | undefined;
   volume: GaleraVolume = { seqno: undefined };
   server: GaleraNode | undefined;
+  news: SimulatedNews | undefined;
 
   constructor(number: number, about: GaleraSurroundings) {
     this.#number = number;
     this.#about = about;
     this.address = { id: `db-${number}`, host: `host-${number}`, port: 3306 };
+  }
+
+  get sqlServer(): GaleraNode | undefined {
+    return this.server;
   }
 
   /** Does nothing while the agent runs. */
@@ -48,6 +53,7 @@ export class GaleraAgent {
     this.#about.time.as(this.#process, () => {
       this.#member = this.#makeMember();
       void this.#member.run(new AbortController().signal);
+      this.news?.start();
     });
   }
 
@@ -55,36 +61,47 @@ export class GaleraAgent {
   kill(): void {
     this.#process.isAlive = false;
     this.server?.kill();
+    this.news?.onExit(this.#about.random.next() < 0.7);
   }
 
   #makeMember(): GaleraMember {
     const { time, store, agents, isMultiPrimary, say } = this.#about;
     const { id } = this.address;
     const clock = (): number => time.now;
-    return new GaleraMember({
+    const keeper = new LeaseKeeper({
+      self: id,
+      store: store.for(this.#number),
+      clock,
+      baseTimeout: DEFAULT_TIMEOUT,
+      generation: { topology: 'galera', restore: 0 },
+    });
+    const { feed } = (this.news = new SimulatedNews({
+      time,
+      self: id,
+      process: this.#process,
+      member: () => member,
+      keeper: () => keeper,
+      server: () => this.server,
+    }));
+    const member: GaleraMember = new GaleraMember({
       self: this.address,
       others: agents.filter((agent) => agent !== this).map(({ address }) => address),
       order: agents.map(({ address }) => address.id),
       isMultiPrimary,
       admin: { user: 'holdfast', password: '' },
       server: this.#asServer(),
-      keeper: new LeaseKeeper({
-        self: id,
-        store: store.for(this.#number),
-        clock,
-        baseTimeout: DEFAULT_TIMEOUT,
-        generation: { topology: 'galera', restore: 0 },
-      }),
+      keeper,
       agreement: async () => ({ kind: 'agrees' }),
       hasUncomparedValues: async () => false,
       fetchState: (member) => take(this.#about, REQUEST).then(() => this.#agentOf(member).#state()),
       hasExited: async (member) => this.#agentOf(member).server?.isAlive !== true,
       watchExit: async (member) => this.#agentOf(member).server?.ended,
-      withdrawn: () => take(this.#about, REQUEST),
-      clients: NO_CLIENTS,
+      withdrawn: () => take(this.#about, REQUEST).then(() => feed.withdrawn()),
+      clients: feed,
       clock,
       log: (line) => say(`${id}: ${line}`),
     });
+    return member;
   }
 
   #agentOf({ id }: MemberAddress): GaleraAgent {

@@ -9,6 +9,7 @@ import { GaleraAgent, type GaleraSurroundings } from './galera-agent.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedGalera } from './simulated-galera.ts';
 import { SimulatedLease } from './simulated-lease.ts';
+import { SimulatedSqlProxy } from './simulated-sql-proxy.ts';
 import type { Outcome } from './simulation.ts';
 
 /** How long recovery may take, and the interval at which exited agents are restarted, in ms. */
@@ -16,6 +17,8 @@ const RECOVERS = 90_000;
 const RESTART = 500;
 /** The number of writes that the older volume lacks. They take longer than the lease needs to record a position. */
 const OLDER_BY = 80;
+/** The longest pause between two statements of a session, in ms. */
+const STATEMENT = 200;
 
 /** Every third seed has `writers: all`. */
 export async function simulateGalera(seed: number, cuts: number): Promise<Outcome> {
@@ -31,9 +34,11 @@ export async function simulateGalera(seed: number, cuts: number): Promise<Outcom
     time.after(RESTART, keepStarting);
   };
   keepStarting();
+  const proxy = new SimulatedSqlProxy(about);
+  for (const role of ['primary', 'writes'] as const) proxy.connect(role, () => STATEMENT * random.next());
   const wrong = (await cutWithIntactVolumes(about, cuts)) ?? (await cutWithOlderVolume(about));
   return {
-    wrong: [...cluster.wrong, ...(wrong === undefined ? [] : [wrong])],
+    wrong: [...cluster.wrong, ...proxy.wrong, ...(wrong === undefined ? [] : [wrong])],
     acknowledged: cluster.acknowledged,
     changes: store.lease.epoch,
     storageFaults: Number(said.some((line) => line.endsWith('its volume is older'))),

@@ -16,9 +16,10 @@ import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
 import type { Random } from '../../support/random.ts';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
+import { SimulatedNews } from './simulated-news.ts';
+import type { SqlServer } from './simulated-sql-proxy.ts';
 import { SimulatedSession } from './simulated-session.ts';
 import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
-import { NO_CLIENTS } from '../proxy/no-clients.ts';
 
 /** How long another agent may take to respond, in ms. */
 const ANSWER_TIMEOUT = 300;
@@ -42,6 +43,7 @@ export class SimulatedAgent {
   process = new SimulatedProcess();
   data = new SimulatedData();
   server: SimulatedMariadb | undefined;
+  news: SimulatedNews | undefined;
   #member: MemberView | undefined;
   #keeper: LeaseKeeper | undefined;
   #proxies: ProxyRoutes | undefined;
@@ -56,6 +58,10 @@ export class SimulatedAgent {
   /** Its server, while other members may clone it. */
   get donor(): SimulatedMariadb | undefined {
     return this.#member?.mayDonate === true ? this.server : undefined;
+  }
+
+  get sqlServer(): SqlServer | undefined {
+    return this.server;
   }
 
   /** Responds to a proxy's health check for the primary. */
@@ -74,20 +80,39 @@ export class SimulatedAgent {
       const proxies = new ProxyRoutes(() => time.now - started);
       this.#proxies = proxies;
       this.#member = this.launch(proxies);
+      this.news?.start();
     });
   }
 
   protected launch(proxies: ProxyRoutes): MemberView {
     const keeper = this.newKeeper({ topology: 'replication', restore: 0 });
-    const member = this.newReplicationMember({ ...this.dependencies(proxies), keeper });
+    const news = this.newNews(
+      () => member,
+      () => keeper,
+    );
+    const member: ClusterMember = this.newReplicationMember({ ...this.dependencies(proxies, news), keeper });
     void member.run(new AbortController().signal);
     return member;
+  }
+
+  protected newNews(member: () => ClusterMember, keeper: () => LeaseKeeper): SimulatedNews {
+    const [{ time }, { process, address }] = [this.#about, this];
+    this.news = new SimulatedNews({
+      time,
+      process,
+      self: address.id,
+      member,
+      keeper,
+      server: () => this.sqlServer,
+    });
+    return this.news;
   }
 
   /** Kills the agent, and with it its server. */
   kill(): void {
     this.process.isAlive = false;
     this.server?.kill();
+    this.news?.onExit(this.#about.random.next() < 0.7);
   }
 
   /** A relay log is not synced, so a crash of the host loses it. */
@@ -133,7 +158,7 @@ export class SimulatedAgent {
     });
   }
 
-  protected dependencies(proxies: ProxyRoutes): Omit<MemberDependencies, 'keeper'> {
+  protected dependencies(proxies: ProxyRoutes, { feed }: SimulatedNews): Omit<MemberDependencies, 'keeper'> {
     const { time, agents, isOneMachine, isReached, say } = this.#about;
     const { process } = this;
     const others = agents.filter((agent) => agent !== this);
@@ -165,8 +190,8 @@ export class SimulatedAgent {
         }),
       agreement: async () => ({ kind: 'agrees' }),
       hasUncomparedValues: async () => false,
-      withdrawn: () => proxies.withdrawn(),
-      clients: NO_CLIENTS,
+      withdrawn: async () => void (await Promise.all([proxies.withdrawn(), feed.withdrawn()])),
+      clients: feed,
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),
     };

@@ -1,13 +1,15 @@
 /**
- * Clients of the write address, each behind a proxy that health-checks the agents as HAProxy does. They verify what
- * they observe.
+ * Clients of the write address, behind a proxy that health-checks the agents as HAProxy does, and behind an SQL proxy. They verify
+ * what they observe.
  */
 import { checkTimeout, FALL } from '../../../src/database/cluster/proxy-config.ts';
 import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
+import type { Role } from '../../../src/database/proxy/routing/news.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';
-import type { Outcome, SimulatedMariadb } from './simulated-mariadb.ts';
+import { SimulatedMariadb, type Outcome } from './simulated-mariadb.ts';
+import { SimulatedSqlProxy, type SqlProxyContext } from './simulated-sql-proxy.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
 /** The health check intervals for the primary and for other members, and the check timeout, in ms. */
@@ -18,11 +20,22 @@ const SILENCE = checkTimeout(DEFAULT_TIMEOUT);
 const PATIENCE = 2_000;
 /** A writer with this many ms between its writes lets the members rest. */
 const QUIET_PAUSE = 900;
+/** The pause between two reads from a replica, in ms. */
+const REPLICA_PAUSE = 300;
+
+/** @param latest the last write that had been acknowledged when the statement was sent */
+type Act = (server: SimulatedMariadb, next: () => void, latest: Transaction | undefined) => void;
+
+export interface ClientsContext extends SqlProxyContext {
+  readonly agents: readonly SimulatedAgent[];
+  readonly isQuiet: boolean;
+}
 
 export class SimulatedClients {
   /** The outcome that the clients saw for each write. */
   readonly outcomes = new Map<Transaction, Outcome>();
-  readonly wrong: string[] = [];
+  readonly wrong: string[];
+  readonly proxy: SimulatedSqlProxy;
   acknowledged = 0;
   readonly #time: VirtualTime;
   readonly #random: Random;
@@ -31,23 +44,17 @@ export class SimulatedClients {
   #opening = 0;
   #connections = 0;
 
-  constructor(
-    {
-      time,
-      random,
-      isQuiet,
-    }: { readonly time: VirtualTime; readonly random: Random; readonly isQuiet: boolean },
-    agents: readonly SimulatedAgent[],
-    proxies: number,
-  ) {
-    this.#time = time;
-    this.#random = random;
-    for (let number = 1; number <= proxies; number += 1) {
-      const up = new Set<SimulatedAgent>();
-      for (const agent of agents) this.#watch(`proxy ${number}`, agent, up);
-      this.#write(up, isQuiet ? QUIET_PAUSE : 0);
-      this.#read(up);
-    }
+  constructor(context: ClientsContext) {
+    const { time, random, agents, isQuiet } = context;
+    const [up, pause] = [new Set<SimulatedAgent>(), isQuiet ? QUIET_PAUSE : 0];
+    [this.#time, this.#random, this.proxy] = [time, random, new SimulatedSqlProxy(context)];
+    this.wrong = this.proxy.wrong;
+    for (const agent of agents) this.#watch('HAProxy', agent, up);
+    this.#repeat(up, this.#write, pause);
+    this.#repeat(up, this.#read, 0);
+    this.#connect('writes', this.#write, pause);
+    this.#connect('primary', this.#read, 0);
+    this.proxy.connect('reads', () => this.#pause(REPLICA_PAUSE));
   }
 
   /** A server that acknowledges after a later one has done so is a second primary. */
@@ -83,22 +90,19 @@ export class SimulatedClients {
     this.#time.after(ASKS_OTHERS * this.#random.next(), ask, world);
   }
 
-  /** Writes sequentially, with a pause in between. */
-  #write(up: ReadonlySet<SimulatedAgent>, pause: number): void {
-    this.#repeat(up, (server, next) => {
-      let made: Transaction | undefined;
-      let isOver = false;
-      const end = (outcome: Outcome): void => {
-        if (isOver) return;
-        isOver = true;
-        if (made !== undefined) this.outcomes.set(made, outcome);
-        if (outcome === 'acknowledged' && made !== undefined) this.note(made);
-        this.#time.after(pause, next, this.#time.world);
-      };
-      this.#time.after(PATIENCE, () => end('unknown'), this.#time.world);
-      server.write((this.#connections += 1), end, (sequence) => (made = { sequence, server: server.number }));
-    });
-  }
+  readonly #write: Act = (server, next) => {
+    let made: Transaction | undefined;
+    let isOver = false;
+    const end = (outcome: Outcome): void => {
+      if (isOver) return;
+      isOver = true;
+      if (made !== undefined) this.outcomes.set(made, outcome);
+      if (outcome === 'acknowledged' && made !== undefined) this.note(made);
+      next();
+    };
+    this.#time.after(PATIENCE, () => end('unknown'), this.#time.world);
+    server.write((this.#connections += 1), end, (sequence) => (made = { sequence, server: server.number }));
+  };
 
   note(made: Transaction): void {
     this.acknowledged += 1;
@@ -106,22 +110,34 @@ export class SimulatedClients {
   }
 
   /** A read must see every write that was acknowledged before it. */
-  #read(up: ReadonlySet<SimulatedAgent>): void {
-    this.#repeat(up, (server, next, latest) => {
-      next();
-      if (latest !== undefined && !server.data.has(latest))
-        this.wrong.push(
-          `db-${server.number} did not show write ${latest.sequence}, which had been acknowledged`,
-        );
-    });
+  readonly #read: Act = (server, next, latest) => {
+    next();
+    if (latest !== undefined && !server.data.has(latest))
+      this.wrong.push(
+        `db-${server.number} did not show write ${latest.sequence}, which had been acknowledged`,
+      );
+  };
+
+  #pause(least: number): number {
+    return least + 5 + 40 * this.#random.next();
   }
 
-  #repeat(
-    up: ReadonlySet<SimulatedAgent>,
-    act: (server: SimulatedMariadb, next: () => void, latest: Transaction | undefined) => void,
-  ): void {
+  /** A simulated Galera cluster writes by itself, so there the proxy only checks where the statement goes. */
+  #connect(role: Role, act: Act, pause: number): void {
+    this.proxy.connect(
+      role,
+      () => this.#pause(pause),
+      (server, done) => {
+        const { latest } = this;
+        if (!(server instanceof SimulatedMariadb)) return done();
+        this.#time.after(1, () => act(server, done, latest), server.process);
+      },
+    );
+  }
+
+  #repeat(up: ReadonlySet<SimulatedAgent>, act: Act, pause: number): void {
     const { world } = this.#time;
-    const next = (): void => void this.#time.after(5 + 40 * this.#random.next(), turn, world);
+    const next = (): void => void this.#time.after(this.#pause(pause), turn, world);
     const turn = (): void => {
       // A client that is wrongly routed to two servers reaches both over time.
       const agent = [...up][Math.floor(this.#random.next() * up.size)];

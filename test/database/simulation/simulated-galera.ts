@@ -14,6 +14,7 @@ const EVICTION = 400;
 const FLUSHES = 0.04;
 /** How many writes a server may be behind in applying them. */
 const LAGS = [0, 3, 40];
+let runs = 0;
 
 /** What survives a crash. The sequence number is undefined on an empty volume. */
 export interface GaleraVolume {
@@ -25,6 +26,7 @@ export class GaleraNode {
   readonly #volume: GaleraVolume;
   readonly #exit = Promise.withResolvers<void>();
   readonly ended = this.#exit.promise;
+  readonly runId = String((runs += 1));
   isAlive = true;
   isReadOnly = true;
   applied: number;

@@ -81,6 +81,17 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     assert.deepEqual(failed?.wrong, undefined);
   });
 
+  for (const scenario of ['unheard failover', 'unheard switchover'] as const)
+    it(`an SQL proxy sends nothing to the former primary after an ${scenario}`, async () => {
+      const { failed } = await simulated({ scenario, firstSeed: 1, count: 2 });
+      assert.deepEqual(failed?.wrong, undefined);
+    });
+
+  it('a slow agent, a brief fence, a withdrawn switchover and completed ones cause no error behind an SQL proxy', async () => {
+    const { failed } = await simulated({ scenario: 'harmless events', firstSeed: 1, count: 2 });
+    assert.deepEqual(failed?.wrong, undefined);
+  });
+
   for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
     it(`the checks find ${faulty}`, async (t) => {
       const { failed } = await simulated({ scenario, firstSeed: seed, count: RUNS_TO_FIND, faulty });

@@ -30,6 +30,9 @@ export type Scenario =
   | 'outdated claim'
   | 'overtaken change'
   | 'overtaken switchover'
+  | 'unheard failover'
+  | 'unheard switchover'
+  | 'harmless events'
   | 'replication power cuts'
   | 'Galera power cuts'
   | 'topology changes'
@@ -60,7 +63,12 @@ export async function simulatePowerCuts(seed: number, cuts: number): Promise<Out
 
 /** Stages a race that random faults hit too rarely. A seed that hits it would stop doing so with the next change of a timer. */
 export function simulateRace(
-  race: 'outdateClaim' | 'overtakeSwitchover',
+  race:
+    | 'outdateClaim'
+    | 'overtakeSwitchover'
+    | 'failOverUnheard'
+    | 'switchOverUnheard'
+    | 'passHarmlessEvents',
 ): (seed: number) => Promise<Outcome> {
   return async (seed) => {
     using time = new VirtualTime();
@@ -103,7 +111,7 @@ class Simulation {
       say: (line) => this.#said.push(`${Math.round(time.now)} ${line}`),
     };
     for (const number of MEMBERS) this.#agents.push(new SimulatedAgent(number, about));
-    this.#clients = new SimulatedClients({ time, random, isQuiet }, this.#agents, 2);
+    this.#clients = new SimulatedClients({ ...about, store: this.#lease, isQuiet });
     this.#storage = new StorageFaults({
       random,
       agents: this.#agents,
@@ -197,6 +205,73 @@ class Simulation {
     await this.#pass(3_000);
   }
 
+  /** The primary is cut off and replaced. Its last grant reaches the SQL proxy only then, and before any other news. */
+  async failOverUnheard(): Promise<void> {
+    const [{ primary, standby, third }, store, { proxy }] = [this.#roles(), this.#lease, this.#clients];
+    for (const agent of this.#agents) proxy.unheard.add(agent);
+    await this.#pass(400);
+    for (const other of [standby, third]) this.#cut.add(pairOf(primary.number, other.number));
+    store.unreached.add(primary.number);
+    await this.#reach(() => store.lease.primary !== primary.address.id && store.lease.state === 'active');
+    await this.#pass(500);
+    proxy.unheard.delete(primary);
+    await this.#pass(200);
+    proxy.heal();
+    store.unreached.clear();
+    this.#cut.clear();
+  }
+
+  /** The primary finds the SQL proxy's connection closed, while the proxy still has its grant and hears nothing. */
+  async switchOverUnheard(): Promise<void> {
+    const [{ primary, standby }, store, { proxy }] = [this.#roles(), this.#lease, this.#clients];
+    await this.#pass(2_000 + 350 * this.#random.next());
+    for (const agent of this.#agents) proxy.unheard.add(agent);
+    proxy.dropCalls(primary);
+    store.change({ wanted: standby.address.id });
+    await this.#reach(() => store.lease.primary === standby.address.id && store.lease.state === 'active');
+    await this.#pass(500);
+    proxy.heal();
+  }
+
+  /** None of these may cost a client of the SQL proxy its connection or a statement. */
+  async passHarmlessEvents(): Promise<void> {
+    const [time, store, { proxy, wrong }] = [this.#time, this.#lease, this.#clients];
+    const { primary, standby, third } = this.#roles();
+    await this.#pass(2_000);
+    proxy.errors.length = 0;
+    // The agent is slow.
+    time.freeze(primary.process, true);
+    await this.#pass(1_200);
+    time.freeze(primary.process, false);
+    await this.#pass(1_000);
+    // The primary is fenced, and nobody can take over.
+    this.#cut.add(pairOf(primary.number, standby.number));
+    for (const number of MEMBERS) store.unreached.add(number);
+    await this.#reach(() => primary.news?.acceptsWrites === false);
+    await this.#pass(200);
+    store.unreached.clear();
+    this.#cut.clear();
+    await this.#settle();
+    // A switchover is withdrawn while it waits for a transaction.
+    proxy.holdsTransactions = true;
+    await this.#pass(200);
+    store.change({ wanted: this.#roles().standby.address.id });
+    await this.#pass(1_000);
+    store.change({ wanted: null });
+    proxy.holdsTransactions = false;
+    await this.#settle();
+    for (const { address } of [standby, third, primary]) {
+      store.change({ wanted: address.id });
+      await this.#settle();
+    }
+    wrong.push(...proxy.errors);
+  }
+
+  async #settle(): Promise<void> {
+    await this.#pass(2_000);
+    await this.#reach(() => this.#isWell() || this.#isBroken);
+  }
+
   #roles(): Record<'primary' | 'standby' | 'third', SimulatedAgent> {
     const { lease } = this.#lease;
     const [primary, standby] = [lease.primary, lease.standby?.id].map((id) =>
@@ -258,7 +333,8 @@ class Simulation {
   /** Returns whether there is a primary with a standby, and the third member replicates. */
   #isWell(): boolean {
     const { state, standby, wanted } = this.#lease.lease;
-    if (state !== 'active' || standby === null || wanted !== null) return false;
+    if (state !== 'active' || standby === null || wanted !== null || !this.#clients.proxy.isServing)
+      return false;
     const [first = 0, ...others] = this.#agents.map(({ data }) => data.log.length);
     return (
       this.#agents.every(({ server }) => server?.isAlive) &&
@@ -287,6 +363,7 @@ class Simulation {
     const agent = random.pick([...this.#agents, ...primary, ...primary]);
     const { server, process, data } = agent;
     const lasts = random.pick(LASTS);
+    if (random.next() < 0.3) this.#clients.proxy.fail(agent, random.pick(LASTS));
     const until = (mend: () => void): void => void this.#time.after(lasts, mend, this.#time.world);
     const freeze = (...processes: (SimulatedProcess | undefined)[]): void => {
       for (const one of processes) {
