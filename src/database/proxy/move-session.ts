@@ -56,6 +56,8 @@ export async function arrive(placement: Placement): Promise<void> {
     resume(server, id, state.doubt),
     ...state.journal.entries.flatMap((entry) => repeat(server, entry)),
     restoreResults(placement, false),
+    // Until the client is told of the rollback, the status must show the transaction that it believes in.
+    ...(state.isRolledBack ? [server.query('START TRANSACTION')] : []),
     ...state.nextTransaction.map(({ sql }) => server.query(sql)),
   ];
   await Promise.all(steps).catch((error: unknown) => {

@@ -97,14 +97,18 @@ export class ServerConnection {
       buffer: () => this.#buffers.next(),
       callback: (length, buffer) => {
         this.#buffers.noteRead(length);
-        try {
-          this.#reader.push((buffer as Buffer).subarray(0, length));
-        } catch (error) {
-          this.cut(messageOf(error));
-        }
+        this.#read((buffer as Buffer).subarray(0, length));
         return true;
       },
     };
+  }
+
+  #read(bytes: Buffer): void {
+    try {
+      this.#reader.push(bytes);
+    } catch (error) {
+      this.cut(messageOf(error));
+    }
   }
 
   #watch(socket: Socket): Socket {
@@ -143,13 +147,9 @@ export class ServerConnection {
     const secureContext = (clientContext ??= tls.createSecureContext({ ca: [] }));
     if (this.#lost !== undefined) throw this.#lost;
     this.write(packet(1, loginHead(login, true)));
-    const options = {
-      socket: this.#socket,
-      secureContext,
-      rejectUnauthorized: false,
-      onread: this.#reading(),
-    };
-    this.#socket = this.#watch(tls.connect(options));
+    // Node gives a socket that it upgrades to TLS no buffers of the caller's.
+    const secure = tls.connect({ socket: this.#socket, secureContext, rejectUnauthorized: false });
+    this.#socket = this.#watch(secure).on('data', (bytes: Buffer) => this.#read(bytes));
     return packet(2, loginPayload(login, token, true));
   }
 

@@ -294,11 +294,16 @@ export class Session implements FlightOwner {
   /** Some drivers skip a `COMMIT` if the status shows no transaction, so a ping still shows it. */
   #tellOfRollback({ code, traits }: ClientCommand): boolean {
     if (BESIDE_TRANSACTION.has(code)) return false;
-    const givesUp = code === COMMAND.resetConnection || traits?.statements[0]?.kind === 'rollback';
-    if (code !== COMMAND.ping) this.state.endRollback();
-    if (!givesUp)
-      this.#answer(code === COMMAND.ping ? okPacket(1, this.state.status) : errorPacket(1, ROLLED_BACK));
-    return !givesUp;
+    if (code === COMMAND.ping) {
+      this.#answer(okPacket(1, this.state.status));
+      return true;
+    }
+    this.state.endRollback();
+    if (code === COMMAND.resetConnection || traits?.statements[0]?.kind === 'rollback') return false;
+    if (this.#hasArrived)
+      this.server?.query('ROLLBACK AND NO CHAIN NO RELEASE').catch((error: unknown) => this.#fail(error));
+    this.#answer(errorPacket(1, ROLLED_BACK));
+    return true;
   }
 
   /** Ends the current command without a server. */

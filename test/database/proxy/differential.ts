@@ -18,8 +18,10 @@ export interface Comparison {
 export async function compare(proxied: ProxiedServer, seed: number): Promise<Comparison> {
   const random = randomFrom(seed);
   const [mayPin, crashes] = [seed % 4 === 0, seed % 3 === 0];
-  const options = { deprecatesEof: random.next() < 0.5, tracksSession: random.next() < 0.5 };
   const steps = Array.from({ length: STEPS }, () => randomStep(random, mayPin));
+  // The server reports the schema of an earlier prepared statement at some later time.
+  const tracksSession = random.next() < 0.5 && steps.every(({ name }) => name !== 'USE information_schema');
+  const options = { deprecatesEof: random.next() < 0.5, tracksSession };
   const between = steps.map(() =>
     random.next() < 0.3 ? random.pick(['move', crashes ? 'crash' : 'move'] as const) : undefined,
   );
@@ -41,9 +43,7 @@ export async function compare(proxied: ProxiedServer, seed: number): Promise<Com
   const moves = proxied.proxy.counts.events.moved - before;
   if (equal === -1) return { equal: STEPS, moves };
   const hasCrashed = between.slice(0, equal + 1).includes('crash');
-  const mayClose =
-    hasCrashed ||
-    steps.slice(0, equal + 1).some(({ pins, name }) => pins || (mayPin && name === 'CALL fails()'));
+  const mayClose = hasCrashed || mayBeClosed(steps.slice(0, equal + 1), mayPin);
   const response = through[equal] ?? '';
   if ((response === CLOSED && mayClose) || (hasCrashed && response.startsWith('error 1213')))
     return { equal, moves };
@@ -58,6 +58,13 @@ export async function compare(proxied: ProxiedServer, seed: number): Promise<Com
     proxied.logged.at(-1),
   ];
   return { equal, moves, difference: lines.join('\n') };
+}
+
+/** Returns whether the proxy may close a session that has only had planned moves. */
+function mayBeClosed(steps: readonly Step[], hasHidingRoutines: boolean): boolean {
+  const has = (pattern: RegExp): boolean => steps.some(({ name }) => pattern.test(name));
+  if (steps.at(-1)?.name === 'SHOW WARNINGS' && has(/NAMES|SET character_set/)) return true;
+  return steps.some(({ pins }) => pins) || (hasHidingRoutines && has(/CALL fails/));
 }
 
 const CLOSED = 'closed';

@@ -97,6 +97,7 @@ function statementStep(random: Random, n: number): Step {
     ]),
     onStatement('bulk', pick, (id) => [
       bytes([0xfa], id, [0x80, 0, 3, 0], [0], int32(n + 10), [0], int32(n + 11)),
+      execute(id, 20),
     ]),
     onStatement('reset', pick, (id) => [bytes([0x1a], id)]),
     onStatement('close', pick, (id) => [bytes([0x19], id)]),

@@ -194,6 +194,9 @@ export class SessionState {
   }
 
   #onStatement({ kind, setting }: Statement, execution: Buffer | undefined): void {
+    // The list of warnings is in the character set that it was read with.
+    if (this.results.warnings instanceof Buffer && /names|char/i.test(setting?.sql ?? ''))
+      this.results = { ...this.results, warnings: undefined };
     if (setting === undefined) this.#onWork(kind);
     else if (kind === 'setting') this.journal.record(setting, execution);
     else this.nextTransaction = [...this.nextTransaction.filter(({ sql }) => sql !== setting.sql), setting];
