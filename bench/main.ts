@@ -35,6 +35,7 @@ import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
+import { sqlProxy } from './sql-proxy.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
 import { volumes } from './volumes.ts';
@@ -51,6 +52,7 @@ const benches: Readonly<Record<string, Bench>> = {
   percentiles,
   routing,
   session,
+  'sql-proxy': sqlProxy,
   handoff,
   size,
   ledger,

@@ -93,6 +93,15 @@ export function installWordpress() {
   if (!existsSync('/usr/share/wordpress')) installDebian(packages, ['WordPress']);
 }
 
+/** The drivers that Debian has. Maven and Go fetch the others. */
+export function installDrivers() {
+  const packages = ['php-cli', 'php-mysql', 'python3-pymysql', 'ruby-activerecord', 'ruby-mysql2'];
+  const lacking = packages.filter((name) => !existsSync(`/var/lib/dpkg/info/${name}.list`) && !existsSync(`/usr/share/doc/${name}`));
+  if (!isInstalled('mvn')) lacking.push('maven', 'default-jdk-headless');
+  if (!isInstalled('go')) lacking.push('golang-go');
+  if (lacking.length > 0) installDebian(lacking, ['database drivers']);
+}
+
 /** @param {string[]} packages @param {string[]} missing what they provide */
 function installDebian(packages, missing) {
   const command = `apt-get update && apt-get install -y --no-install-recommends ${packages.join(' ')}`;

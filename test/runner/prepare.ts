@@ -1,6 +1,6 @@
 /** Installs, downloads and compiles what test files need, before the first of them starts. */
 import { join } from 'node:path';
-import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
+import { installDrivers, installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
 import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../example/downloads.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
@@ -22,6 +22,7 @@ export async function prepare(
   const isOnTwo = calls('secondMariadb');
   installPrograms(true, isOnTwo);
   if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
+  if (calls('allDrivers') && process.env['HOLDFAST_SOAK'] !== undefined) installDrivers();
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
     compile(root),

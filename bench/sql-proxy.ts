@@ -1,0 +1,101 @@
+/**
+ * Compares a service's `DATABASE_URL` with the path that a service without the SQL proxy has: HAProxy with several servers, and none
+ * with a single one. The two take turns on the same servers.
+ */
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createConnection } from 'mysql2/promise';
+import { AppFolder } from '../test/support/app-folder.ts';
+import { untilRedundant } from '../test/support/database-sql.ts';
+import { services } from '../test/support/services.ts';
+import type { Bench } from './bench.ts';
+import { format, median, spread, type Measurement } from './measurement.ts';
+import { anonymousMegabytes, cpuSeconds, residentMegabytes } from './process-cost.ts';
+import { sysbench } from './sysbench.ts';
+
+/** The variables allow a quick trial run. */
+const TURNS = Number(process.env['PROXY_TURNS'] ?? 5);
+const SECONDS = Number(process.env['PROXY_SECONDS'] ?? 3);
+const TOPOLOGIES = process.env['PROXY_TOPOLOGIES']?.split(',') ?? ['replication', 'single'];
+const TABLE = '--table-size=50000';
+const CONNECTIONS = 100;
+const MOST_MEGABYTES = 50;
+
+const SCRIPTS = {
+  'connect.lua': `function thread_init() driver = sysbench.sql.driver() end
+    function event() local db = driver:connect(); db:query("SELECT c FROM sbtest1 WHERE id = 7"); db:disconnect() end`,
+  // 50,000 rows of 1,000 bytes.
+  'large.lua': `function thread_init() db = sysbench.sql.driver():connect() end
+    function event() db:query("SELECT REPEAT('x', 1000) FROM sbtest1") end`,
+};
+
+interface Workload {
+  readonly name: string;
+  readonly args: readonly string[];
+  /** The least part of the baseline's throughput. */
+  readonly share: number;
+}
+
+function workloadsIn(folder: string): Workload[] {
+  const threads = (name: string, args: string[]): Workload[] =>
+    [1, 16].map((count) => ({ name: `${name}.${count}`, args: [...args, `--threads=${count}`], share: 0.9 }));
+  return [
+    ...threads('point-select', ['oltp_point_select', TABLE]),
+    ...threads('read-write', ['oltp_read_write', TABLE]),
+    ...threads('connect', [join(folder, 'connect.lua')]),
+    { name: 'large-result', args: [join(folder, 'large.lua')], share: 0.7 },
+  ];
+}
+
+export const sqlProxy: Bench = {
+  title: 'sysbench through the SQL proxy, beside the path without it',
+  async run(progress) {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-sql-proxy-'));
+    for (const [name, text] of Object.entries(SCRIPTS)) await writeFile(join(folder.path, name), text);
+    const measurements: Measurement[] = [];
+    for (const topology of TOPOLOGIES) measurements.push(...(await measure(topology, workloadsIn(folder.path), progress)));
+    return measurements;
+  },
+};
+
+async function measure(topology: string, workloads: readonly Workload[], progress: (text: string) => void): Promise<Measurement[]> {
+  await using app = await AppFolder.create(`name: shop
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+database: { topology: ${topology}, memory: 256Mi }
+`);
+  await app.must('up', '--detach');
+  if (topology !== 'single') await untilRedundant(app);
+  const url = async (...args: string[]): Promise<string> => (await app.must(...args)).stdout.trim();
+  await sysbench(await url('database', 'url', '--login', 'migrator'), ['oltp_read_write', TABLE, 'prepare']);
+  const paths = { peer: await url('database', 'url', '--login', 'web'), own: await url('run', 'web', '--', 'printenv', 'DATABASE_URL') };
+  const pid = app.pids()['sql-proxy'] ?? 0;
+  const measurements = [await memoryOf(`sql-proxy.${topology}.memory`, pid, paths.own)];
+  for (const { name, args, share } of workloads) {
+    const times = { peer: [] as number[], own: [] as number[] };
+    const [cpuBefore, run] = [cpuSeconds(pid), [...args, `--time=${SECONDS}`, 'run']];
+    for (let turn = 0; turn < TURNS; turn += 1)
+      for (const side of ['peer', 'own'] as const) times[side].push(microsecondsOf(await sysbench(paths[side], run)));
+    const [value, peer] = [median(times.own), median(times.peer)];
+    const cpu = (value * (cpuSeconds(pid) - cpuBefore)) / (TURNS * SECONDS);
+    progress(`${topology} ${name}: ${format(peer / value)} of the throughput, with ${format(cpu)} µs of the proxy's CPU each`);
+    const about = `${spread(times.own)} turns of ${SECONDS} s; without the proxy ${spread(times.peer)}`;
+    measurements.push({ name: `sql-proxy.${topology}.${name}`, value, unit: 'µs', peer, goal: peer / share, about });
+  }
+  return [...measurements, await memoryOf(`sql-proxy.${topology}.memory-after-load`, pid, paths.own)];
+}
+
+function microsecondsOf(report: string): number {
+  const figure = (label: string): number => Number(new RegExp(`${label}:\\s+([\\d.]+)`).exec(report)?.[1]);
+  return (1e6 * figure('total time')) / figure('total number of events');
+}
+
+/** The resident size includes Node's program, which all of Holdfast's processes on a host share. */
+async function memoryOf(name: string, pid: number, url: string): Promise<Measurement> {
+  const connections = await Promise.all(Array.from({ length: CONNECTIONS }, () => createConnection(url)));
+  await Promise.all(connections.map((connection) => connection.query('SELECT * FROM sbtest1 LIMIT 100')));
+  const [value, resident] = [anonymousMegabytes(pid), residentMegabytes(pid)];
+  await Promise.all(connections.map((connection) => connection.end()));
+  return { name, value, unit: 'MB', goal: MOST_MEGABYTES, about: `its own memory with ${CONNECTIONS} connections; ${format(resident)} MB are resident` };
+}
