@@ -54,12 +54,17 @@ export const sqlProxy: Bench = {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-sql-proxy-'));
     for (const [name, text] of Object.entries(SCRIPTS)) await writeFile(join(folder.path, name), text);
     const measurements: Measurement[] = [];
-    for (const topology of TOPOLOGIES) measurements.push(...(await measure(topology, workloadsIn(folder.path), progress)));
+    for (const topology of TOPOLOGIES)
+      measurements.push(...(await measure(topology, workloadsIn(folder.path), progress)));
     return measurements;
   },
 };
 
-async function measure(topology: string, workloads: readonly Workload[], progress: (text: string) => void): Promise<Measurement[]> {
+async function measure(
+  topology: string,
+  workloads: readonly Workload[],
+  progress: (text: string) => void,
+): Promise<Measurement[]> {
   await using app = await AppFolder.create(`name: shop
 services:
   web: { run: "${services.counter}", instances: { min: 1 } }
@@ -69,19 +74,32 @@ database: { topology: ${topology}, memory: 256Mi }
   if (topology !== 'single') await untilRedundant(app);
   const url = async (...args: string[]): Promise<string> => (await app.must(...args)).stdout.trim();
   await sysbench(await url('database', 'url', '--login', 'migrator'), ['oltp_read_write', TABLE, 'prepare']);
-  const paths = { peer: await url('database', 'url', '--login', 'web'), own: await url('run', 'web', '--', 'printenv', 'DATABASE_URL') };
+  const paths = {
+    peer: await url('database', 'url', '--login', 'web'),
+    own: await url('run', 'web', '--', 'printenv', 'DATABASE_URL'),
+  };
   const pid = app.pids()['sql-proxy'] ?? 0;
   const measurements = [await memoryOf(`sql-proxy.${topology}.memory`, pid, paths.own)];
   for (const { name, args, share } of workloads) {
     const times = { peer: [] as number[], own: [] as number[] };
     const [cpuBefore, run] = [cpuSeconds(pid), [...args, `--time=${SECONDS}`, 'run']];
     for (let turn = 0; turn < TURNS; turn += 1)
-      for (const side of ['peer', 'own'] as const) times[side].push(microsecondsOf(await sysbench(paths[side], run)));
+      for (const side of ['peer', 'own'] as const)
+        times[side].push(microsecondsOf(await sysbench(paths[side], run)));
     const [value, peer] = [median(times.own), median(times.peer)];
     const cpu = (value * (cpuSeconds(pid) - cpuBefore)) / (TURNS * SECONDS);
-    progress(`${topology} ${name}: ${format(peer / value)} of the throughput, with ${format(cpu)} µs of the proxy's CPU each`);
+    progress(
+      `${topology} ${name}: ${format(peer / value)} of the throughput, with ${format(cpu)} µs of the proxy's CPU each`,
+    );
     const about = `${spread(times.own)} turns of ${SECONDS} s; without the proxy ${spread(times.peer)}`;
-    measurements.push({ name: `sql-proxy.${topology}.${name}`, value, unit: 'µs', peer, goal: peer / share, about });
+    measurements.push({
+      name: `sql-proxy.${topology}.${name}`,
+      value,
+      unit: 'µs',
+      peer,
+      goal: peer / share,
+      about,
+    });
   }
   return [...measurements, await memoryOf(`sql-proxy.${topology}.memory-after-load`, pid, paths.own)];
 }
@@ -97,5 +115,11 @@ async function memoryOf(name: string, pid: number, url: string): Promise<Measure
   await Promise.all(connections.map((connection) => connection.query('SELECT * FROM sbtest1 LIMIT 100')));
   const [value, resident] = [anonymousMegabytes(pid), residentMegabytes(pid)];
   await Promise.all(connections.map((connection) => connection.end()));
-  return { name, value, unit: 'MB', goal: MOST_MEGABYTES, about: `its own memory with ${CONNECTIONS} connections; ${format(resident)} MB are resident` };
+  return {
+    name,
+    value,
+    unit: 'MB',
+    goal: MOST_MEGABYTES,
+    about: `its own memory with ${CONNECTIONS} connections; ${format(resident)} MB are resident`,
+  };
 }

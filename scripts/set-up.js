@@ -96,7 +96,9 @@ export function installWordpress() {
 /** The drivers that Debian has. Maven and Go fetch the others. */
 export function installDrivers() {
   const packages = ['php-cli', 'php-mysql', 'python3-pymysql', 'ruby-activerecord', 'ruby-mysql2'];
-  const lacking = packages.filter((name) => !existsSync(`/var/lib/dpkg/info/${name}.list`) && !existsSync(`/usr/share/doc/${name}`));
+  const lacking = packages.filter(
+    (name) => !existsSync(`/var/lib/dpkg/info/${name}.list`) && !existsSync(`/usr/share/doc/${name}`),
+  );
   if (!isInstalled('mvn')) lacking.push('maven', 'default-jdk-headless');
   if (!isInstalled('go')) lacking.push('golang-go');
   if (lacking.length > 0) installDebian(lacking, ['database drivers']);

@@ -28,9 +28,10 @@ const COUNT_STATE =
   'SELECT (SELECT COUNT(*) FROM information_schema.USER_VARIABLES), RELEASE_ALL_LOCKS() LIMIT 1';
 
 /** Prepares a session that has just logged in or was reset. The client's next command need not wait for this. */
-export async function beginSession({ server, id }: Placement): Promise<void> {
-  const tracking = server.query(TRACK);
-  await Promise.all([tracking, id === server.id ? undefined : resume(server, id, NO_DOUBT)]);
+export function beginSession({ server, id }: Placement, onError: (error: ServerError) => void): void {
+  // A server of the previous release lacks the procedure.
+  if (id !== server.id) server.defer(resumeSql(id, NO_DOUBT), () => undefined);
+  server.defer(TRACK, onError);
 }
 
 /** A server of the previous release lacks the procedure, which matters only if there is a doubt. */

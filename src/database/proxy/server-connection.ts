@@ -43,6 +43,10 @@ const KEEPALIVE = 30_000;
 
 /** It has an empty list of certificate authorities, so that the system's are not loaded. */
 let clientContext: SecureContext | undefined;
+/** Resuming saves the certificate's signature, for applications that connect for each request. */
+const tlsSessions = new WeakMap<Route, Buffer>();
+
+const ignore = (): void => undefined;
 
 export interface OwnResponse {
   readonly bytes: Buffer;
@@ -59,7 +63,9 @@ export class ServerConnection {
   readonly #pending = new Set<(error: Error) => void>();
   #socket: Socket;
   #reader = new ResponseReader(CAPABILITY.sessionTrack);
-  #lost: ServerLost | undefined;
+  #deferred: Buffer | undefined;
+  /** Why it has ended. */
+  #lost: string | undefined;
   /** The connection's id on the server. */
   id = 0;
   isLoggedIn = false;
@@ -145,10 +151,16 @@ export class ServerConnection {
       return packet(1, loginPayload(login, token, false));
     const tls = await import('node:tls');
     const secureContext = (clientContext ??= tls.createSecureContext({ ca: [] }));
-    if (this.#lost !== undefined) throw this.#lost;
+    if (this.#lost !== undefined) throw new ServerLost(this.#lost);
     this.write(packet(1, loginHead(login, true)));
     // Node gives a socket that it upgrades to TLS no buffers of the caller's.
-    const secure = tls.connect({ socket: this.#socket, secureContext, rejectUnauthorized: false });
+    const secure = tls.connect({
+      socket: this.#socket,
+      secureContext,
+      rejectUnauthorized: false,
+      session: tlsSessions.get(this.route),
+    });
+    secure.on('session', (session: Buffer) => tlsSessions.set(this.route, session));
     this.#socket = this.#watch(secure).on('data', (bytes: Buffer) => this.#read(bytes));
     return packet(2, loginPayload(login, token, true));
   }
@@ -160,7 +172,21 @@ export class ServerConnection {
   }
 
   write(bytes: Buffer): void {
-    if (this.#lost === undefined) this.#socket.write(bytes);
+    const deferred = this.#deferred;
+    this.#deferred = undefined;
+    if (this.#lost === undefined)
+      this.#socket.write(deferred === undefined ? bytes : Buffer.concat([deferred, bytes]));
+  }
+
+  /** Sends a statement together with the next command, which saves both sides a wake-up. */
+  defer(sql: string, onError: (error: ServerError) => void): void {
+    this.#reader.expect({
+      shape: 'results',
+      onData: ignore,
+      onEnd: ignore,
+      onError: (error) => (isFarewell(error) ? this.cut(error.message) : onError(error)),
+    });
+    this.#deferred = Buffer.concat([this.#deferred ?? Buffer.alloc(0), command(COMMAND.query, sql)]);
   }
 
   /** Sends what is written during this turn of the event loop together. */
@@ -185,7 +211,7 @@ export class ServerConnection {
   }
 
   #receive(shape: Shape): Promise<OwnResponse> {
-    if (this.#lost !== undefined) return Promise.reject(this.#lost);
+    if (this.#lost !== undefined) return Promise.reject(new ServerLost(this.#lost));
     return new Promise((resolve, reject) => {
       const parts: Buffer[] = [];
       const response = { length: 0, status: 0, statementId: 0, error: undefined as ServerError | undefined };
@@ -202,7 +228,8 @@ export class ServerConnection {
         onError: (error) => (isFarewell(error) ? this.cut(error.message) : void (response.error = error)),
         onEnd: () => {
           this.#pending.delete(reject);
-          if (response.error === undefined) resolve({ ...response, bytes: Buffer.concat(parts) });
+          if (response.error === undefined)
+            resolve({ ...response, bytes: parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts) });
           else reject(response.error);
         },
       });
@@ -230,6 +257,7 @@ export class ServerConnection {
   /** Ends the connection without telling its owner. The server counts one that ends without a `QUIT` as aborted. */
   close(isIdle: boolean): void {
     if (this.#lost !== undefined) return;
+    this.#deferred = undefined;
     if (isIdle && this.isLoggedIn) this.write(command(COMMAND.quit));
     this.#end('the proxy has closed it', isIdle);
   }
@@ -241,11 +269,11 @@ export class ServerConnection {
   }
 
   #end(reason: string, flushes: boolean): void {
-    this.#lost = new ServerLost(reason);
+    this.#lost = reason;
     this.route.sessions -= 1;
     this.#reader.stop();
     if (flushes && this.#socket.writableLength > 0) this.#socket.destroySoon();
     else this.#socket.destroy();
-    for (const reject of this.#pending) reject(this.#lost);
+    for (const reject of this.#pending) reject(new ServerLost(reason));
   }
 }

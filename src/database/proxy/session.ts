@@ -268,7 +268,7 @@ export class Session implements FlightOwner {
   }
 
   #begin(server: ServerConnection): void {
-    beginSession(this.#placement(server)).catch((error: unknown) => this.#fail(error));
+    beginSession(this.#placement(server), (error) => this.#fail(error));
   }
 
   /** @returns whether the command is done, or under way */
