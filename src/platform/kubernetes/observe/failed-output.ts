@@ -3,6 +3,7 @@
  * programs is the end of a stack trace without the error.
  */
 import { excerpt } from '../../../base/excerpt.ts';
+import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { JOB_LABEL } from '../jobs/observe-jobs.ts';
@@ -10,11 +11,18 @@ import type { ContainerStatus, Pod } from './kinds.ts';
 
 const READ = { tailLines: '2000', limitBytes: '1000000' };
 /** A reconciliation waits this many ms for a log, once for each exit. */
-const READ_TIMEOUT_MS = 2_000;
+const WAIT_MS = 2_000;
+/** A busy kubelet may take longer. A later reconciliation then shows its response. */
+const READ_TIMEOUT_MS = 60_000;
 
 export class FailedOutput {
   /** The excerpts, by pod UID, container and time of the exit. */
-  #known = new Map<string, Promise<string>>();
+  #known = new Map<string, { message: string }>();
+  readonly #waitMs: number;
+
+  constructor(waitMs = WAIT_MS) {
+    this.#waitMs = waitMs;
+  }
 
   /** Returns the pods whose termination message was cut, with an excerpt of the whole output in its place. */
   async completed(client: KubeClient, pods: readonly Pod[]): Promise<Pod[]> {
@@ -24,11 +32,17 @@ export class FailedOutput {
       const cut = cutExit(pod, container);
       if (cut === undefined) return container;
       const key = `${pod.metadata.uid}/${container.name}/${cut.end.finishedAt}`;
-      const message =
-        before.get(key) ??
-        readLog(client, pod, container).then((log) => excerpt(log ?? cut.end.message ?? ''));
-      this.#known.set(key, message);
-      return { ...container, [cut.field]: { terminated: { ...cut.end, message: await message } } };
+      const known = before.get(key) ?? { message: excerpt(cut.end.message ?? '') };
+      this.#known.set(key, known);
+      if (!before.has(key)) {
+        const read = new AbortController();
+        void readLog(client, pod, container).then((log) => {
+          if (log !== undefined) known.message = excerpt(log);
+          read.abort();
+        });
+        await sleep(this.#waitMs, read.signal);
+      }
+      return { ...container, [cut.field]: { terminated: { ...cut.end, ...known } } };
     };
     const failed = pods.filter((pod) => pod.status?.containerStatuses?.some((one) => cutExit(pod, one)));
     return Promise.all(
