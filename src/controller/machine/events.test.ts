@@ -34,3 +34,14 @@ test('a worker is ready without an address', () => {
     'mail-1: ready',
   ]);
 });
+
+test('an instance that was told to stop is reported as stopped, and one that crashed as dead', () => {
+  const instances = [
+    { id: 'web-1', state: 'dead' },
+    { id: 'web-2', state: 'dead', problem: 'exit code 1' },
+  ];
+  assert.deepEqual(lines(observed('ready'), observed('ready', instances)), [
+    'web-1: stopped',
+    'web-2: dead: exit code 1',
+  ]);
+});

@@ -114,3 +114,11 @@ test('nothing but a standing warning can be acknowledged', () => {
     { seed: 55, numRuns: 300 },
   );
 });
+
+test('a planned stop is no problem, neither while it lasts nor when it is over', () => {
+  const withOld = (old: Parameters<typeof service>[1]): string[] =>
+    outline({ services: [service('web', {}, old)] });
+  assert.deepEqual(withOld({ state: 'stopping', problem: 'its users are gone' }), []);
+  assert.deepEqual(withOld({ state: 'dead' }), []);
+  assert.deepEqual(withOld({ state: 'dead', problem: 'exit code 1' }), ['failing web-2']);
+});

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Condition, Deployment } from './observe/kinds.ts';
-import { podRetries } from './refused-pods.ts';
+import { ANNOTATIONS } from './objects/names.ts';
+import type { AppObject, Condition, Deployment, Job } from './observe/kinds.ts';
+import { jobReplacements, podRetries } from './refused-pods.ts';
 
 const REFUSED = { type: 'ReplicaFailure', status: 'True' } as const;
 
@@ -33,4 +34,15 @@ test('a Deployment that is well, or past its deadline, is left alone', () => {
   const late = { type: 'Progressing', status: 'False' } as const;
   const all = [well, deployment(REFUSED, late), deployment(late)];
   assert.deepEqual(podRetries(all, 0), { steps: [], pause: Infinity });
+});
+
+test('a changed spec replaces a migration Job that is refused, and no other Job', () => {
+  const app = { apiVersion: '', kind: 'App', metadata: { name: 'shop', generation: 2 } } as AppObject;
+  const replaces = (generation: string, ...conditions: Condition[]): boolean => {
+    const annotations = { [ANNOTATIONS.generation]: generation };
+    const metadata = { name: 'migrate', labels: { 'app.kubernetes.io/name': 'migrations' }, annotations };
+    const job: Job = { apiVersion: 'batch/v1', kind: 'Job', metadata, status: { conditions } };
+    return jobReplacements([job], [], app, 0).length > 0;
+  };
+  assert.deepEqual([replaces('1', REFUSED), replaces('2', REFUSED), replaces('1')], [true, false, false]);
 });

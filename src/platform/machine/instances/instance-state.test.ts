@@ -52,3 +52,12 @@ test('one crash may be chance, and two in a row count as failed', () => {
   assert.equal(observeInstance({ ...record, failures: 1 }, ill).failed, false);
   assert.equal(observeInstance({ ...record, failures: 2 }, ill).failed, true);
 });
+
+test('how an instance ends is no problem after a planned stop, but is one after a stop for a failure', () => {
+  const stopped = { ...record, stoppingSince: 5_000, exitedAt: 6_000, exit: 'its users are gone' };
+  assert.equal(observeInstance(stopped, undefined).problem, undefined);
+  assert.equal(
+    observeInstance({ ...stopped, failed: true, exit: 'it hangs' }, undefined).problem,
+    'it hangs',
+  );
+});
