@@ -80,7 +80,7 @@ function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadin
     failed:
       hasFailedInstance(service) ||
       (status.state === 'failing' && (areAllUnresponsive || isAborted(service))),
-    text: waits.length === 0 && service.ready > 0 ? addresses : describeWaits(waits),
+    text: waits.length === 0 && service.ready > 0 ? addresses : describeWaits(service, waits),
   };
 }
 
@@ -92,8 +92,10 @@ function hasFailedInstance({ instances }: ServiceStatus): boolean {
   return instances.some(({ failed, state }) => failed && state !== 'ready');
 }
 
-function describeWaits(waits: AppStatus['waiting']): string {
-  return waits.map(({ reason }) => reason).join('; ') || 'waiting';
+/** After a rollback, the instances that leave are not what has failed. */
+function describeWaits(service: ServiceStatus, waits: AppStatus['waiting']): string {
+  const reasons = waits.map(({ reason }) => reason).join('; ') || 'waiting';
+  return isAborted(service) ? `its new version is being rolled back: ${reasons}` : reasons;
 }
 
 /**

@@ -79,7 +79,7 @@ test('the page follows 100 services with 1,000 instances', async (t) => {
   assert.equal(await page.locator('[data-instance]').count(), 1_000);
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable', { timeDomain: 'threadTicks' });
-  fake.changeInstance({ state: 'dead' });
+  fake.changeInstance({ state: 'dead', problem: 'exit code 1' });
   await page.getByText('holdfast logs service0-10').waitFor();
   const { metrics } = await session.send('Performance.getMetrics');
   t.diagnostic(
