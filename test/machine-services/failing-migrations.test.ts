@@ -33,7 +33,7 @@ test('migrations that fail', async (t) => {
       up.stderr,
       /V1__orders\.sql:2: .*ordres.*doesn't exist\n +ALTER TABLE ordres ADD COLUMN price/,
     );
-    assert.deepEqual(Object.keys(app.pids()), ['database'], 'no service was started');
+    assert.deepEqual(Object.keys(app.pids()).toSorted(), ['database', 'sql-proxy'], 'no service was started');
     const status = await app.run(['migrate', 'status']);
     assert.equal(status.code, 1);
     assert.match(status.stdout, /held: 0 applied, 1 pending\nV1__orders\.sql:2: /);

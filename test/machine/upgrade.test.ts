@@ -68,7 +68,7 @@ test('an application started by the previous release keeps running, and this ver
   assert.ok(both.some(({ stderr }) => stderr.includes(mismatch)));
   // The server restarts once, without `innodb_rollback_on_timeout`.
   assert.notEqual(app.pids()['database'], before['database']);
-  before['database'] = app.pids()['database'] ?? assert.fail();
+  for (const id of ['database', 'sql-proxy']) before[id] = app.pids()[id] ?? assert.fail(id);
   assert.deepEqual(app.pids(), before);
   assert.equal((await app.must('status')).stderr, '');
   for (const { calls, instance } of (await callAll(port, USERS)).values())

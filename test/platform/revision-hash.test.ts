@@ -92,6 +92,7 @@ const DEFAULTS = new Set<unknown>(['all', 'http', 'rolling', 'append']);
 const OWN_SAMPLES: Readonly<Record<string, readonly unknown[]>> = {
   workingDir: ['other'],
   databaseAccount: [false],
+  databaseProxy: [false],
 };
 
 /** Yields the path of each key that has no fixed keys below it, with the values to try. */

@@ -1,0 +1,109 @@
+/** The SQL proxy together with the rest of an application on a machine. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { until } from '../database/command.ts';
+import { AppFolder, killNow } from '../support/app-folder.ts';
+import { untilRedundant, write } from '../support/database-sql.ts';
+import { services } from '../support/services.ts';
+import { soak } from '../support/soak.ts';
+import { query, succeeds, urlOf } from './database.ts';
+
+const file = (database: string): string => `name: shop
+router: { port: 0 }
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+  direct: { run: "${services.counter}", instances: { min: 1 }, databaseProxy: false }
+routes: { /: web }
+database: { ${database}, memory: 32Mi }
+`;
+
+async function variable(app: AppFolder, service: string, name = 'DATABASE_URL'): Promise<string> {
+  return (await app.must('run', service, '--', 'printenv', name)).stdout.trim();
+}
+
+async function open(url: string): Promise<Connection> {
+  return (await createConnection(url)).on('error', () => undefined);
+}
+
+async function value(connection: Connection, sql: string): Promise<unknown> {
+  return Object.values((await connection.query<RowDataPacket[]>(sql))[0][0] ?? {})[0];
+}
+
+test('it is the default, follows a rotation, comes back after a crash, and limits the wait for a server', async () => {
+  await using app = await AppFolder.create(file('topology: single, primaryWait: 1s'));
+  await app.must('up', '--detach');
+  const first = await variable(app, 'web');
+  assert.equal(await variable(app, 'direct'), await urlOf(app, 'direct'));
+  assert.notEqual(new URL(first).port, new URL(await urlOf(app, 'web')).port);
+  assert.equal(await variable(app, 'web', 'DATABASE_PORT'), new URL(first).port);
+
+  await app.must('database', 'rotate');
+  const url = await variable(app, 'web');
+  await assert.rejects(query(first, 'SELECT 1'), /Access denied/);
+  assert.match((await app.must('logs', 'sql-proxy')).stdout, /refuses a login/);
+
+  killNow(app.pids()['sql-proxy'] ?? assert.fail());
+  await until('the proxy is back', () => succeeds(query(url, 'SELECT 1')));
+
+  // Nothing restarts the server without the controller.
+  await app.killController();
+  killNow(app.pids()['database'] ?? assert.fail());
+  await until('the server has exited', () => app.pids()['database'] === undefined);
+  await assert.rejects(query(url, 'SELECT 1'), /has had no primary for 1 s/);
+  await app.must('up', '--detach');
+  assert.match(
+    (await app.must('metrics')).stdout,
+    /holdfast_sql_proxy_events_total\{.*event="timed_out".*\} [1-9]/,
+  );
+});
+
+soak(
+  'a connection survives each change of the topology, and a reader the restart of every server',
+  async () => {
+    await using app = await AppFolder.create(file('topology: single, primaryWait: 10m'));
+    await app.must('up', '--detach');
+    await write(app, 'CREATE TABLE item (id INT AUTO_INCREMENT PRIMARY KEY)');
+    const connections = [await open(await variable(app, 'web'))];
+    await connections[0]?.query(`SET time_zone = '+05:00'`);
+    let [inserted, isOver] = [0, false];
+    const working = (async () => {
+      for (; !isOver; inserted += 1) {
+        await connections[0]?.execute('INSERT INTO item () VALUES ()');
+        await connections[1]?.query('SELECT SLEEP(0.02) FROM item LIMIT 1');
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      }
+    })();
+    const change = async (database: string): Promise<void> => {
+      await app.write('holdfast.yaml', file(`${database}, primaryWait: 10m`));
+      const up = await Promise.race([app.run(['up', '--detach'], 300_000), working]);
+      assert.equal(up?.code, 0, up?.stderr);
+      const isPending = async (): Promise<boolean> =>
+        ((await app.status()).database.members ?? []).some(({ warnings }) =>
+          warnings?.some((one) => /restart/.test(one)),
+        );
+      await until('every server has restarted', async () => !(await isPending()));
+      if (!database.includes('single')) await untilRedundant(app);
+    };
+    await change('topology: replication');
+    const reader = await open(await variable(app, 'web', 'DATABASE_READ_URL'));
+    await until(
+      'the reader is on a replica',
+      async () => (await value(reader, 'SELECT @@read_only + 0')) === 1,
+    );
+    connections.push(reader);
+    for (const database of [
+      'topology: replication, failoverTimeout: 3s',
+      'topology: galera',
+      'topology: galera, writers: all',
+      'topology: single',
+    ])
+      await change(database);
+    isOver = true;
+    await working;
+    assert.equal(
+      await value(connections[0] ?? reader, 'SELECT CONCAT(@@time_zone, COUNT(*)) FROM item'),
+      `+05:00${inserted}`,
+    );
+  },
+);

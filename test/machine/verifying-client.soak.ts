@@ -1,0 +1,30 @@
+/** From 11.4 on, MariaDB's client requires TLS and verifies the server. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { parseConnectionUrl } from '../../src/database/connection-url.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { newerMariadb } from '../support/second-mariadb.ts';
+import { services } from '../support/services.ts';
+import { urlOf } from './database.ts';
+
+test("MariaDB 11.8's client connects with its defaults through the SQL proxy, and not without it", async () => {
+  await using app = await AppFolder.create(`name: shop
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+database: { topology: replication, instances: 2, memory: 32Mi }
+`);
+  await app.must('up', '--detach');
+  const client = join((await newerMariadb()).tools, 'mariadb');
+  const status = async (url: string): Promise<string> => {
+    const { port, user, password } = parseConnectionUrl(url);
+    // The client skips the verification for 127.0.0.1, but not for another spelling of it.
+    const args = ['--no-defaults', '--host=127.1', `--port=${port}`, `--user=${user}`, '--execute=status'];
+    return (await promisify(execFile)(client, args, { env: { MYSQL_PWD: password } })).stdout;
+  };
+  const proxied = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
+  assert.match(await status(proxied), /SSL:\s+Cipher in use/);
+  await assert.rejects(status(await urlOf(app, 'web')), /ERROR 2026/);
+});
