@@ -11,15 +11,20 @@ import { unlessInterrupted, type Writes } from './writes.ts';
  * @throws Interrupted
  */
 export async function checkedWrites(
-  { writesTo }: Pick<Drill, 'writesTo'>,
-  writes: Pick<Writes, 'count' | 'lost'> | undefined,
+  { writesTo, isPlanned }: Pick<Drill, 'writesTo' | 'isPlanned'>,
+  writes: Pick<Writes, 'count' | 'failed' | 'isProxied' | 'lost'> | undefined,
   signal: AbortSignal,
-): Promise<Pick<DrillReport, 'lost' | 'wrong' | 'writes'>> {
+): Promise<Pick<DrillReport, 'lost' | 'wrong' | 'writes' | 'failedWrites'>> {
   if (writes === undefined) return { lost: [], wrong: [] };
   try {
     const { length } = await unlessInterrupted(writes.lost(signal), signal);
     const words = `${length} of ${counted(writes.count, 'write')} that the ${writesTo} had acknowledged`;
-    return { lost: length === 0 ? [] : [words], wrong: [], writes: writes.count };
+    const { count, failed, isProxied } = writes;
+    const wrong =
+      isPlanned && isProxied && failed > 0
+        ? [`${counted(failed, 'write')} through the SQL proxy failed`]
+        : [];
+    return { lost: length === 0 ? [] : [words], wrong, writes: count, failedWrites: failed };
   } catch (error) {
     if (signal.aborted) throw new Interrupted();
     return { lost: [], wrong: [`the writes to the ${writesTo} could not be checked: ${messageOf(error)}`] };

@@ -9,6 +9,7 @@ export const DRILL_NAMES = [
   'scale',
   'kill-controller',
   'kill-database',
+  'switchover',
   'kill-primary',
   'freeze-primary',
   'fill-disk',
@@ -34,6 +35,8 @@ export interface Drill {
    * it was replaced.
    */
   readonly mayFail: boolean;
+  /** A planned change of the database. If every service with a database has the SQL proxy, no request may fail or need a retry. */
+  readonly isPlanned?: true;
   /** Where the drill writes during the fault, so that there is something to lose. */
   readonly writesTo?: 'database' | 'ledger';
   /** It destroys data permanently, so `all` skips it. */
@@ -72,6 +75,13 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     does: 'kills the only database server (SIGKILL)',
     noticed: 'requests that need the database fail until it is back, after a few seconds',
     mayFail: true,
+    writesTo: 'database',
+  },
+  switchover: {
+    does: 'makes the standby the primary database server, as `database switchover` does',
+    noticed: 'a pause; without the SQL proxy, requests that need the database may fail',
+    mayFail: true,
+    isPlanned: true,
     writesTo: 'database',
   },
   'kill-primary': {

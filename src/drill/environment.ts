@@ -2,6 +2,7 @@
 import type { App } from '../app/model.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
 import { readLease } from '../client/database/health.ts';
+import { switchPrimary } from '../client/database/switchover.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import type { DrillEnvironment } from './faults/fault.ts';
@@ -34,6 +35,7 @@ export function commonEnvironment(
     steps: scenario.steps.map(({ name }) => name),
     calm,
     lease: () => readLease(client, target.interrupted),
+    switchover: () => switchPrimary(client, undefined, target),
     ledger: async () => (await client.ledger()).connect(),
   };
 }

@@ -12,6 +12,7 @@ export class LedgerWrites implements Writes {
   readonly #receipts: Receipt[] = [];
   readonly #over = new AbortController();
   #done: Promise<void> | undefined;
+  failed = 0;
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
@@ -51,8 +52,7 @@ export class LedgerWrites implements Writes {
 
   async #write(): Promise<void> {
     while (!this.#over.signal.aborted) {
-      // Only acknowledged appends count.
-      await this.#append().catch(() => undefined);
+      await this.#append().catch(() => (this.failed += 1));
       await sleep(WRITE_PAUSE);
     }
   }

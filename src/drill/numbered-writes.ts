@@ -35,6 +35,8 @@ export class NumberedWrites implements Writes {
   readonly #acknowledged: number[] = [];
   readonly #over = new AbortController();
   readonly #patience: number;
+  readonly #proxyUrl: string | undefined;
+  failed = 0;
   #tried = 0;
   #staysAway = false;
   #done: Promise<void> | undefined;
@@ -42,11 +44,17 @@ export class NumberedWrites implements Writes {
   /**
    * @param url the URL of an account that may create the schema
    * @param patience how long the database may be unavailable, in ms
+   * @param proxyUrl the URL at the services' SQL proxy, which then gets the inserts
    */
-  constructor(url: string, patience = WRITES_TIMEOUT) {
+  constructor(url: string, patience = WRITES_TIMEOUT, proxyUrl?: string) {
     requireFreeSchema(url);
     this.#url = url;
     this.#patience = patience;
+    this.#proxyUrl = proxyUrl;
+  }
+
+  get isProxied(): boolean {
+    return this.#proxyUrl !== undefined;
   }
 
   get count(): number {
@@ -82,16 +90,19 @@ export class NumberedWrites implements Writes {
   }
 
   async #write(): Promise<void> {
+    // The SQL proxy ends a wait by itself, and a shorter timeout would count its pause as a failure.
+    const timeout = this.isProxied ? this.#patience : WRITE_TIMEOUT;
     let sql: Connection | undefined;
     while (!this.#over.signal.aborted) {
       const number = (this.#tried += 1);
       try {
-        sql ??= await this.#connect();
-        await sql.query({ sql: `INSERT INTO ${TABLE} VALUES (?)`, timeout: WRITE_TIMEOUT }, [number]);
+        sql ??= await this.#connect(this.#proxyUrl, timeout);
+        await sql.query({ sql: `INSERT INTO ${TABLE} VALUES (?)`, timeout }, [number]);
         this.#acknowledged.push(number);
         await sleep(WRITE_PAUSE);
       } catch {
-        // The row may or may not have been written. Only acknowledged writes count.
+        // The row may or may not have been written. Only acknowledged writes must be there.
+        this.failed += 1;
         sql?.destroy();
         sql = undefined;
         await sleep(CONNECT_PAUSE);
@@ -100,8 +111,8 @@ export class NumberedWrites implements Writes {
     await closeConnection(sql);
   }
 
-  async #connect(): Promise<Connection> {
-    const sql = await createConnection({ ...connectionOptions(this.#url), connectTimeout: WRITE_TIMEOUT });
+  async #connect(url = this.#url, connectTimeout = WRITE_TIMEOUT): Promise<Connection> {
+    const sql = await createConnection({ ...connectionOptions(url), connectTimeout });
     // A lost connection is reported by the next query.
     sql.on('error', () => undefined);
     return sql;

@@ -1,7 +1,10 @@
 /** Runs one drill: starts the users and the numbered writes, injects the fault, and collects the results. */
+import type { App } from '../app/model.ts';
+import { hasSqlProxy, servicesWithAccount } from '../app/service-access.ts';
 import { hasSeveralServers } from '../app/several-servers.ts';
 import { defined } from '../base/defined.ts';
 import { messageOf, OperationError } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
 import { sleep } from '../base/sleep.ts';
 import { scopeOf } from '../controller/problems/find-problems.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
@@ -15,7 +18,7 @@ import { watchFirstProblem, type FirstProblem } from './first-problem.ts';
 import { untilHealthy } from './health.ts';
 import { LedgerWrites } from './ledger-writes.ts';
 import { hasPassed, type DrillReport } from './report.ts';
-import { runDrill } from './timeline.ts';
+import { runDrill, type DrillOutcome } from './timeline.ts';
 import { whatMoved, whatWasLost } from './what-moved.ts';
 import type { Writes } from './writes.ts';
 
@@ -34,7 +37,7 @@ export async function runOneDrill(drill: Drill, environment: DrillEnvironment): 
   try {
     if (problems.length > 0)
       throw new OperationError(`users can't start, so nothing was done:\n  ${problems.join('\n  ')}`);
-    return await withWrites(drill, environment);
+    return await withWrites(forApp(drill, environment.app), environment);
   } finally {
     await load.endUsers();
   }
@@ -123,6 +126,17 @@ async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveD
   const written = await checkedWrites(drill, writes, environment.interrupted);
   const lost = [...whatWasLost(before, after), ...found.lost, ...written.lost];
   const atRest = outcome.notBack === undefined ? fault.wrongAtRest?.(after) : undefined;
-  const wrong = written.wrong.concat(atRest ?? [], misnamed);
+  const wrong = written.wrong.concat(atRest ?? [], misnamed, retried(drill, outcome));
   return { ...written, drill, outcome, moved, lost, wrong, ...defined({ firstProblem: named }) };
+}
+
+function forApp(drill: Drill, app: App): Drill {
+  const isProxied = servicesWithAccount(app).every((service) => hasSqlProxy(app, service));
+  return drill.isPlanned && isProxied ? { ...drill, mayFail: false } : drill;
+}
+
+function retried({ isPlanned, mayFail }: Drill, { askedAgain }: DrillOutcome): string[] {
+  return !isPlanned || mayFail || askedAgain === 0
+    ? []
+    : [`${counted(askedAgain, 'request')} had to be retried during a planned change`];
 }

@@ -22,6 +22,13 @@ function shown(outcome: Partial<DrillOutcome>, lost: readonly string[] = []): Dr
   };
 }
 
+test('tolerated and retried requests count as failed', () => {
+  assert.match(
+    textReport(shown({ requests: 9, tolerated: findings, askedAgain: 2 })),
+    /9, of which 3 failed/,
+  );
+});
+
 test('a drill passes with what is tolerated, and fails with each thing that any of its checkers finds', () => {
   assert.match(textReport(shown({ tolerated: findings })), /\nPASS {2}kill-instance$/);
   for (const broken of [

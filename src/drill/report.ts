@@ -15,6 +15,7 @@ export interface DrillReport {
   readonly wrong: readonly string[];
   /** How many of the drill's own writes were acknowledged, if it made any. */
   readonly writes?: number;
+  readonly failedWrites?: number;
   /** The line with which the status named the fault. It is absent if no sampled status did. */
   readonly firstProblem?: string;
 }
@@ -27,18 +28,25 @@ export function hasPassed({ outcome, lost, wrong }: DrillReport): boolean {
   return lostSessions.length + failed.length + lost.length + wrong.length === 0 && notBack === undefined;
 }
 
+/** Counts every request whose first attempt has failed, whether the drill tolerates that or not. */
+function failedRequests({ lostSessions, failed, tolerated, askedAgain }: DrillOutcome): number {
+  return lostSessions.length + failed.length + tolerated.length + askedAgain;
+}
+
 export function textReport(shown: DrillReport): string {
-  const { drill, outcome, moved, lost, wrong, writes } = shown;
+  const { drill, outcome, moved, lost, wrong, writes, failedWrites = 0 } = shown;
   const { requests, lostSessions, failed, tolerated, askedAgain, latencies, notBack } = outcome;
   const { before, during, after } = latencies;
   return [
     `  status     ${shown.firstProblem ?? 'the fault was not seen as its first problem'}`,
     ...moved.map((text) => `  moved      ${text}`),
-    `  requests   ${requests}, of which ${lostSessions.length + failed.length + tolerated.length} failed`,
+    `  requests   ${requests}, of which ${failedRequests(outcome)} failed`,
     ...(askedAgain === 0
       ? []
       : [`  waited     ${counted(askedAgain, 'request')} had to be retried, and then succeeded`]),
-    ...(writes === undefined ? [] : [`  writes     ${writes} were acknowledged by the ${drill.writesTo}`]),
+    ...(writes === undefined
+      ? []
+      : [`  writes     ${writes} were acknowledged by the ${drill.writesTo}, and ${failedWrites} failed`]),
     ...kindsOf(tolerated).map((text) => `  tolerated  ${text}`),
     `  latency    before ${describeLatency(before)}; until all was ready ${describeLatency(during)}; after ${describeLatency(after)}`,
     ...kindsOf(lostSessions).map((text) => `  ✘ lost     ${text}`),
@@ -51,7 +59,7 @@ export function textReport(shown: DrillReport): string {
 }
 
 export function jsonReport(shown: DrillReport): object {
-  const { drill, outcome, moved, lost, wrong, writes } = shown;
+  const { drill, outcome, moved, lost, wrong, writes, failedWrites = 0 } = shown;
   const { lostSessions, failed, tolerated, began, ...figures } = outcome;
   const summarize = (findings: readonly RequestFinding[]): object[] =>
     findings.map((one) => findingAsJson(one, began));
@@ -61,9 +69,10 @@ export function jsonReport(shown: DrillReport): object {
     moved,
     lost,
     wrong,
-    ...(writes === undefined ? {} : { writes }),
+    ...(writes === undefined ? {} : { writes, failedWrites }),
     firstProblem: shown.firstProblem ?? null,
     ...figures,
+    failedRequests: failedRequests(outcome),
     lostSessions: summarize(lostSessions),
     failed: summarize(failed),
     tolerated: summarize(tolerated),

@@ -15,6 +15,10 @@ export const WRITES_TIMEOUT = 60_000;
 export interface Writes {
   /** How many writes are known to be acknowledged. */
   readonly count: number;
+  /** How many writes have failed, as an application would have seen it. None is retried. */
+  readonly failed: number;
+  /** They go through the SQL proxy, so a planned change may fail none. */
+  readonly isProxied?: boolean;
   start(signal?: AbortSignal): Promise<void>;
   /** Resolves when a write that started after this call is acknowledged, or with false on a timeout. */
   next(signal: AbortSignal): Promise<boolean>;

@@ -97,8 +97,11 @@ async function passed(app: AppFolder, name: string): Promise<string> {
 
 // Galera's failovers are in database/faults.soak.ts. The first member has its folder elsewhere than the others, so two disks are lost.
 for (const [topology, names] of [
-  ['replication', ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk', 'lose-disk']],
-  ['galera', ['fill-disk', 'kill-migrator', 'lose-disk']],
+  [
+    'replication',
+    ['switchover', 'kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk', 'lose-disk'],
+  ],
+  ['galera', ['switchover', 'fill-disk', 'kill-migrator', 'lose-disk']],
 ] as const)
   test(`with ${topology} the drills of several servers lose nothing that was acknowledged`, async () => {
     await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
@@ -107,7 +110,7 @@ for (const [topology, names] of [
       let moved = await passed(app, name);
       // On a busy machine the failover timeout can grow during the freeze.
       if (moved.includes('stays the primary, because the failover timeout')) moved = await passed(app, name);
-      if (name.endsWith('primary')) assert.match(moved, /is the primary, in place of/);
+      if (/primary|switchover/.test(name)) assert.match(moved, /is the primary, in place of/);
       if (name === 'lose-disk') assert.match(moved, /is the primary, in place of (\S+),\1 has re-cloned/);
     }
     await app.must('database', 'status');

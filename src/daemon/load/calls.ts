@@ -76,7 +76,7 @@ function writeCalls(database: () => string, over: AbortSignal): WriteCalls {
   return {
     startWrites: () => writes().start(),
     nextWrite: () => writes().next(over),
-    lostWrites: async () => ({ lost: await writes().lost(), count: writes().count }),
+    lostWrites: async () => ({ lost: await writes().lost(), count: writes().count, failed: writes().failed }),
     endWrites,
   };
 }

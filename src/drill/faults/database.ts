@@ -1,6 +1,7 @@
 /** The database faults. Each platform only supplies a way to reach a server's processes. */
 import { isDeepStrictEqual } from 'node:util';
 import { hasSeveralServers } from '../../app/several-servers.ts';
+import { messageOf } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import { ownProgram } from '../../base/own-program.ts';
 import type { Target } from '../../client/app-client.ts';
@@ -12,6 +13,7 @@ import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from '
 
 const DATABASE_DRILLS = [
   'kill-database',
+  'switchover',
   'kill-primary',
   'freeze-primary',
   'kill-servers',
@@ -40,6 +42,7 @@ export async function databaseFault(
   const { members = [] } = status.database;
   const primary = primaryOf(status);
   if (primary === undefined) throw new DrillNotApplicable('there is no primary');
+  if (name === 'switchover') return switchover(primary.id, drilled);
   if (name === 'freeze-primary') return freezePrimary((fault) => suffer(primary, fault), primary.id, drilled);
   if (name === 'fill-disk') {
     const { standby } = await lease();
@@ -54,6 +57,16 @@ export async function databaseFault(
     };
   }
   return killServers(name === 'kill-servers' ? members : [primary], kill, drilled);
+}
+
+function switchover(former: string, drilled: ActiveDrill): Fault {
+  const switched = (): Promise<string | undefined> => drilled.switchover().then(() => undefined, messageOf);
+  return {
+    // It is no fault, so the status need not name it.
+    victims: [],
+    act: () => untilWritten([switched()], drilled),
+    isNoticed: (now) => primaryOf(now)?.id !== former,
+  };
 }
 
 function killServers(

@@ -28,6 +28,8 @@ export interface DrillEnvironment extends PolledApplication {
   readonly faultFor: (name: DrillName, drilled: ActiveDrill) => Fault | Promise<Fault>;
   /** Reads the lease of a database with several servers. */
   readonly lease: () => Promise<DatabaseLease>;
+  /** Makes the standby the primary. */
+  readonly switchover: () => Promise<unknown>;
   /** Connects to the application's ledger. */
   readonly ledger: () => Promise<Ledger>;
   /** Work that runs where the database is reachable. Absent without a database. */

@@ -75,16 +75,19 @@ async function untilOver(going: Readonly<Going>, calls: LoadPodCalls): Promise<v
 }
 
 function writesOver(calls: LoadPodCalls, hurried: AbortSignal): Writes {
-  let count = 0;
+  let [count, failed] = [0, 0];
   return {
     get count() {
       return count;
+    },
+    get failed() {
+      return failed;
     },
     start: (signal) => unlessInterrupted(calls.startWrites(), signal),
     next: (signal) => unlessInterrupted(calls.nextWrite(), signal),
     lost: async () => {
       const found = await calls.lostWrites();
-      count = found.count;
+      [count, failed] = [found.count, found.failed ?? 0];
       return found.lost;
     },
     end: () => unlessInterrupted(calls.endWrites(), hurried),

@@ -1,9 +1,13 @@
 /** Sets up drills for the application that runs on this machine. */
+import type { App } from '../../app/model.ts';
+import { hasSqlProxy } from '../../app/service-access.ts';
 import type { Target } from '../../client/app-client.ts';
 import { controlClient } from '../../client/machine/control-client.ts';
+import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
 import { prepareMachineTest } from '../../load/machine/tested-application.ts';
 import { withUsers } from '../../load/virtual-users.ts';
-import { controlSocket } from '../../platform/machine/state/state-folder.ts';
+import { runningEndpoints } from '../../platform/machine/instances/running-endpoints.ts';
+import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import { killOwnMigrator } from '../faults/database.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';
@@ -20,6 +24,7 @@ export async function withEnvironment<Result>(
   const { database } = tested;
   const { location } = client;
   const control = controlClient(controlSocket(location.state));
+  const proxyUrl = database && (await sqlProxyUrl(app, location.state, database.writer));
   return withUsers({ ...target, tested, scenario: forDrills(scenario, options.rate) }, (load) =>
     work({
       ...commonEnvironment({ client, app, scenario, target }, options),
@@ -28,10 +33,17 @@ export async function withEnvironment<Result>(
       faultFor: (name, drill) => machineFault({ ...location, file, control }, name, drill),
       ...(database && {
         database: {
-          newWrites: () => new NumberedWrites(database.watcher),
+          newWrites: () => new NumberedWrites(database.watcher, undefined, proxyUrl),
           killMigrator: () => killOwnMigrator(database.watcher, target),
         },
       }),
     }),
   );
+}
+
+/** Returns the URL of the same account at the SQL proxy, if a service uses that. */
+async function sqlProxyUrl(app: App, state: StateFolder, url: string): Promise<string | undefined> {
+  if (!app.services.some((service) => hasSqlProxy(app, service))) return undefined;
+  const { sqlProxy } = await runningEndpoints(app, state, url);
+  return sqlProxy && connectionUrl({ ...parseConnectionUrl(url), port: sqlProxy.writes });
 }

@@ -37,7 +37,11 @@ export interface LoadPodCalls {
   /** Starts numbered writes to the application's database (see `drill/numbered-writes.ts`). */
   startWrites(): Promise<void>;
   nextWrite(): Promise<boolean>;
-  lostWrites(): Promise<{ readonly lost: readonly number[]; readonly count: number }>;
+  lostWrites(): Promise<{
+    readonly lost: readonly number[];
+    readonly count: number;
+    readonly failed?: number;
+  }>;
   endWrites(): Promise<void>;
   /** Samples an external database's activity for this many ms. It is null when the database cannot be queried. */
   watchDatabase(ms: number): Promise<DatabaseUse | null>;
