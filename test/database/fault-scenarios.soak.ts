@@ -221,8 +221,9 @@ test('failovers and switchovers', (t) =>
 
     'the primary dies while the standby has a large backlog': async (database, writers) => {
       const lease = await database.healthy();
-      const standby = await connected(database, lease.standby?.id ?? '');
-      await standby.query('LOCK TABLES written READ');
+      const standby = await connected(database, lease.standby?.id ?? '', 'holdfast');
+      // The agent would end the holder of any other lock.
+      for (const stage of ['START', 'BLOCK_COMMIT']) await standby.query(`BACKUP STAGE ${stage}`);
       await until(
         () => `the standby is far behind: ${database.logs()}`,
         () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),

@@ -25,10 +25,11 @@ const HOLDER = 'holder.ID AS id, holder.USER AS user';
 
 const WAITS = `SELECT DISTINCT STATE AS state FROM ${PROCESSES} WHERE USER = 'system user' AND STATE LIKE 'Waiting for % lock'`;
 
-const ROW_LOCKS = `SELECT DISTINCT ${HOLDER} FROM information_schema.INNODB_LOCK_WAITS
+/** All transactions that have only read have the id 0, so this also returns those that have locked other rows. */
+const ROW_LOCKS = `SELECT DISTINCT ${HOLDER}, blocking_lock_id AS record FROM information_schema.INNODB_LOCK_WAITS
   JOIN information_schema.INNODB_TRX AS waiting ON waiting.trx_id = requesting_trx_id
   JOIN ${PROCESSES} AS applier ON applier.ID = waiting.trx_mysql_thread_id AND applier.USER = 'system user'
-  JOIN information_schema.INNODB_TRX AS holding ON holding.trx_id = blocking_trx_id
+  JOIN information_schema.INNODB_TRX AS holding ON holding.trx_id = blocking_trx_id AND holding.trx_rows_locked > 0
   JOIN ${PROCESSES} AS holder ON holder.ID = holding.trx_mysql_thread_id WHERE ${IS_CLIENT}`;
 
 /** A routine cannot be probed, but the statement that waits for it has its name. */
@@ -40,7 +41,7 @@ const METADATA_LOCKS = `SELECT ${HOLDER}, LOCK_MODE AS mode, LOCK_TYPE AS type, 
 /** @returns `unknown` if an applier waits for a metadata lock, and the server lacks the plugin that lists them */
 export async function lockHolders(session: Session): Promise<LockHolder[] | 'unknown'> {
   const waits = (await session.rows(WAITS)).map(({ state }) => String(state));
-  const holders = (await session.rows(ROW_LOCKS)).map((row) => holderOf(row, 'a row lock'));
+  const holders = (await rowLocks(session)).map((row) => holderOf(row, 'a row lock'));
   if (waits.length === 0) return holders;
   const locks = await session.rows(METADATA_LOCKS).catch((error: unknown) => {
     if (errorNumber(error) !== UNKNOWN_TABLE) throw error;
@@ -48,6 +49,37 @@ export async function lockHolders(session: Session): Promise<LockHolder[] | 'unk
   if (locks === undefined) return holders.length > 0 ? holders : 'unknown';
   holders.push(...(await awaitedLocks(session, locks, waits)));
   return [...new Map(holders.map((holder) => [holder.id, holder])).values()];
+}
+
+/** Only InnoDB's monitor tells several locking readers apart. */
+async function rowLocks(session: Session): Promise<readonly ServerRow[]> {
+  const suspects = await session.rows(ROW_LOCKS);
+  if (suspects.length < 2) return suspects;
+  await session.run('SET GLOBAL innodb_status_output_locks = 1');
+  const [monitor] = await session.rows('SHOW ENGINE INNODB STATUS');
+  await session.run('SET GLOBAL innodb_status_output_locks = 0');
+  const transactions = String(monitor?.['Status']).split('\n---TRANSACTION ');
+  return suspects.filter(({ id, record }) =>
+    mayHold(
+      transactions.find((text) => text.includes(` thread id ${id}, `)),
+      String(record),
+    ),
+  );
+}
+
+/**
+ * The monitor leaves out transactions and locks if there are many, and then proves nothing.
+ * @param record `TRANSACTION:SPACE:PAGE:HEAP`
+ */
+function mayHold(transaction: string | undefined, record: string): boolean {
+  const [, space, page, heap] = record.split(':');
+  if (transaction === undefined || heap === undefined || transaction.includes('SUPPRESSING')) return true;
+  return transaction
+    .split('\nRECORD LOCKS ')
+    .some(
+      (lock) =>
+        lock.startsWith(`space id ${space} page no ${page} `) && new RegExp(`heap no ${heap}\\b`).test(lock),
+    );
 }
 
 async function awaitedLocks(
