@@ -245,7 +245,7 @@ export class SimulatedSqlProxy {
 
   #leave(session: Session): void {
     if (session.link !== undefined) session.link.route.sessions -= 1;
-    [session.link, session.hasOpenWork] = [undefined, false];
+    [session.link, session.hasOpenWork, session.stalled] = [undefined, false, 0];
     this.#report();
   }
 

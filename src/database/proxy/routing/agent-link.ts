@@ -12,6 +12,8 @@ const TIMING = {
   longestRetry: 500,
   /** After this long without a response, the connection may be dead although the agent is not. */
   response: 5_000,
+  /** A report is repeated this often while a request is open. A host that has lost the connection then resets it. */
+  nudge: 400,
   /** How long the news of a replica or a co-writer counts as confirmed. */
   confirmed: 1_000,
   /** The least time between two requests, if the first one got no grant. */
@@ -34,6 +36,7 @@ export class AgentLink {
   /** When the open request was sent. */
   #askedAt: number | undefined;
   #renewAt = 0;
+  #nudgedAt = 0;
   #reported = { seen: 0, settled: 0 };
   /** Whether the agent has responded on the current connection. */
   isConnected = false;
@@ -63,6 +66,9 @@ export class AgentLink {
   probe(now: number): void {
     if (now >= this.route.confirmedUntil) this.#renewAt = 0;
     this.renew(now);
+    if (now - Math.max(this.#askedAt ?? now, this.#nudgedAt) < TIMING.nudge) return;
+    this.#nudgedAt = now;
+    this.#call?.reports.write(this.#reported);
   }
 
   /** Tells the agent that the proxy has acted on its news. */
