@@ -4,6 +4,7 @@ import type { TestContext } from 'node:test';
 import { asMigrator, begin } from './by-topology.ts';
 import { AddressClients, MONEY } from './clients/clients.ts';
 import { contradictionsOf } from './clients/history.ts';
+import { SqlProxyAddress } from './clients/sql-proxy-address.ts';
 import { WriteAddress } from './clients/write-address.ts';
 import { assertKept } from './kept-writes.ts';
 import type { Differences } from './placed.ts';
@@ -35,7 +36,9 @@ export function keepsWrites(
     await database.complete();
     await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
     await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
+    using proxy = await SqlProxyAddress.open(database);
     await using clients = new AddressClients(address.url, address.url, {
+      alsoAt: proxy.url,
       payers: database.isMultiPrimary ? 3 : 1,
     });
     await clients.lookAnew();

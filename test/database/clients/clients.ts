@@ -22,20 +22,32 @@ export class AddressClients extends LoadLoop {
     list: [] as Change[],
     looks: [] as Look[],
   } satisfies History;
+  readonly #readers: readonly string[];
+  /** For each address, when its last successful read began. */
+  readonly #servedAt = new Map<string, number>();
 
   /**
    * The tables must exist, and the accounts need privileges on them.
    * @param writesAt the address for the writers; `looksAt` is the one for the readers
+   * @param about `alsoAt` is another proxy's address, which gets one of the writers and one of the readers
    */
-  constructor(writesAt: string, looksAt: string, { payers = 1 } = {}) {
+  constructor(
+    writesAt: string,
+    looksAt: string,
+    { payers = 1, alsoAt }: { payers?: number; alsoAt?: string } = {},
+  ) {
     super();
     const { register, list } = this.history;
-    const change = (changes: Change[], statements: (value: number) => readonly string[]): void =>
-      this.repeat((round) => this.#change(writesAt, changes, round + 1, statements));
+    const change = (
+      changes: Change[],
+      statements: (value: number) => readonly string[],
+      url = writesAt,
+    ): void => this.repeat((round) => this.#change(url, changes, round + 1, statements));
     change(register, (value) => [`UPDATE register SET value = GREATEST(value, ${value})`]);
-    change(list, (value) => [`UPDATE list SET items = CONCAT(items, ' ${value}')`]);
+    change(list, (value) => [`UPDATE list SET items = CONCAT(items, ' ${value}')`], alsoAt);
     for (let payer = 0; payer < payers; payer += 1) change([], (value) => transfer(value + payer));
-    for (let reader = 0; reader < READERS; reader += 1) this.repeat(() => this.#look(looksAt));
+    this.#readers = Array.from({ length: READERS }, (_, reader) => (reader === 0 && alsoAt) || looksAt);
+    for (const url of this.#readers) this.repeat(() => this.#look(url));
   }
 
   /** @param connection a connection that may create tables */
@@ -49,10 +61,12 @@ export class AddressClients extends LoadLoop {
       await connection.query('REPLACE INTO bank VALUES (?, ?)', [id, START]);
   }
 
-  /** Resolves when a read that began after this call has finished. */
+  /** Resolves when a read that began after this call has finished at each address. */
   async lookAnew(): Promise<void> {
     const since = performance.now();
-    await until('clients are served', () => this.history.looks.some(({ began }) => began > since));
+    await until('clients are served', () =>
+      this.#readers.every((url) => (this.#servedAt.get(url) ?? 0) > since),
+    );
   }
 
   async #change(
@@ -83,6 +97,7 @@ export class AddressClients extends LoadLoop {
       const list = String(row['items']).split(' ').slice(1).map(Number);
       const [register, money] = [Number(row['register']), Number(row['money'])];
       this.history.looks.push({ began, ended: performance.now(), register, money, list });
+      this.#servedAt.set(url, began);
     }
     await this.pause(PAUSE);
   }

@@ -44,13 +44,13 @@ interface Faulty {
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
-    seed: 8,
+    seed: 13,
     scenario: 'Galera power cuts',
     finding: /asks without need.*lost or older/,
     makeFaulty: alsoWriting({ flushed: {} }),
   },
   'a Galera cluster that continues without the volume of its last writer': {
-    seed: 18,
+    seed: 30,
     scenario: 'Galera power cuts',
     finding: /was acknowledged, and the cluster continues at/,
     makeFaulty: alsoWriting({ activity: 'final' }),
@@ -86,21 +86,21 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
       },
     }),
   },
-  'a member that believes its volume after a restart': { seed: 15, makeFaulty: believeOwnVolume },
+  'a member that believes its volume after a restart': { seed: 20, makeFaulty: believeOwnVolume },
   'a primary that acknowledges alone': {
-    seed: 7,
+    seed: 8,
     makeFaulty: replacing(SimulatedMariadb.prototype, 'waitForReplica', {
       value: () => undefined,
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 31,
+    seed: 34,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),
   },
   'a primary that becomes a replica while clients are led to it': {
-    seed: 51,
+    seed: 66,
     makeFaulty: replacing(ProxyRoutes.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),

@@ -1,0 +1,44 @@
+/** Runs an SQL proxy in the test's process, in front of a test's servers. */
+import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
+import { remoteNews } from '../../../src/database/proxy/routing/remote-news.ts';
+import { Routes } from '../../../src/database/proxy/routing/routes.ts';
+import { SqlProxy } from '../../../src/database/proxy/sql-proxy.ts';
+import { HOST } from '../../support/haproxy.ts';
+import { keepLog } from '../../support/kept-logs.ts';
+import type { ReplicatedDatabase } from '../replicated.ts';
+
+const PRIMARY_WAIT = 30_000;
+
+export class SqlProxyAddress implements Disposable {
+  readonly #proxy: SqlProxy;
+  readonly #logged: string[] = [];
+  /** The URL of an account that may read and write all tables. */
+  url = '';
+
+  private constructor({ members }: ReplicatedDatabase) {
+    const shared = { clock: () => performance.now(), log: (line: string) => void this.#logged.push(line) };
+    const routes = new Routes({
+      sourceAt: (agent) => remoteNews(agent, () => 'password of holdfast-migrator'),
+      ...shared,
+    });
+    this.#proxy = new SqlProxy({
+      routes,
+      passwords: (user) => [passwordHashes(`password of ${user}`)],
+      isEncrypted: false,
+      primaryWait: () => PRIMARY_WAIT,
+      ...shared,
+    });
+    routes.seed(members.map(({ host, agentPort }) => ({ host, port: agentPort })));
+  }
+
+  static async open(database: ReplicatedDatabase): Promise<SqlProxyAddress> {
+    const address = new SqlProxyAddress(database);
+    address.url = database.urlAt(await address.#proxy.listen('writes', HOST, 0));
+    return address;
+  }
+
+  [Symbol.dispose](): void {
+    this.#proxy.close();
+    keepLog('the SQL proxy', this.#logged.join('\n'));
+  }
+}
