@@ -191,7 +191,7 @@ describe('the example, which retries nothing', () => {
   async function failsNoRequest(t: TestContext, change: () => Promise<unknown>): Promise<void> {
     const url = await app.url();
     await logInsWork(url);
-    const [from = '', to = ''] = crew(2 + payers++, 2);
+    const [from = '', to = ''] = crew(2).slice(2 * payers++);
     await using load = await startLoad(url, crew(0, 20));
     await using writer = await Writer.start(url, from, to, PAID_WITHIN);
     await writer.untilPaid();
