@@ -66,9 +66,10 @@ soak(
     await write(app, 'CREATE TABLE item (id INT AUTO_INCREMENT PRIMARY KEY)');
     const connections = [await open(await variable(app, 'web'))];
     await connections[0]?.query(`SET time_zone = '+05:00'`);
-    let [inserted, isOver] = [0, false];
+    const over = new AbortController();
+    let inserted = 0;
     const working = (async () => {
-      for (; !isOver; inserted += 1) {
+      for (; !over.signal.aborted; inserted += 1) {
         await connections[0]?.execute('INSERT INTO item () VALUES ()');
         await connections[1]?.query('SELECT SLEEP(0.02) FROM item LIMIT 1');
         await new Promise((resolve) => setTimeout(resolve, 20));
@@ -99,7 +100,7 @@ soak(
       'topology: single',
     ])
       await change(database);
-    isOver = true;
+    over.abort();
     await working;
     assert.equal(
       await value(connections[0] ?? reader, 'SELECT CONCAT(@@time_zone, COUNT(*)) FROM item'),

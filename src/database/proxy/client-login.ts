@@ -2,7 +2,7 @@
  * Greets a client and checks its password. The proxy must do that itself, because it logs in again for the client on each server. It
  * offers TLS, which current clients of MariaDB require even on loopback.
  */
-import { randomBytes, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { makeGroupCertificate } from '../cluster/group-certificate.ts';
@@ -12,8 +12,8 @@ import {
   certificateProof,
   greetingPayload,
   isTokenFor,
+  newScramble,
   parseLogin,
-  SCRAMBLE_BYTES,
   type Greeting,
   type Login,
   type LoginRequest,
@@ -136,8 +136,7 @@ export async function authenticate(
     passwords(login.user).find((one) => token !== undefined && isTokenFor(token, one, scramble));
   let password = matching();
   if (password === undefined) {
-    // Some clients treat the scramble as text that ends at a zero byte.
-    scramble = Buffer.from(randomBytes(SCRAMBLE_BYTES).toString('base64').slice(0, SCRAMBLE_BYTES));
+    scramble = newScramble();
     channel.write(packet(sequence, authSwitchPayload(scramble)));
     const response = await channel.read();
     [token, sequence] = [response.subarray(HEADER), response.readUInt8(3) + 1];

@@ -6,7 +6,7 @@
 import { masked } from './state/mask.ts';
 
 const KILL =
-  /(?<=(?:^|;|\b(?:begin|atomic|then|else|do|for))\s*)\bkill\b(?:\s+(?:hard|soft)\b)?(?:\s+(connection|query)\b)?(?:\s*(\d+|\?)(?=\s*(?:;|$)))?/gi;
+  /\bkill\b(?<=(?:^|;|\b(?:begin|atomic|then|else|do|for))\s*kill)(?:\s+(?:hard|soft)\b)?(?:\s+(connection|query)\b)?(?:\s*(\d+|\?)(?=\s*(?:;|$)))?/gi;
 
 export interface Kill {
   readonly scope: 'QUERY' | 'CONNECTION';

@@ -42,8 +42,9 @@ export interface SessionStart {
   readonly role: Role;
   readonly channel: ClientLogin;
   readonly admission: Admission;
-  /** The connection whose greeting the client has got. */
-  readonly server: ServerConnection;
+  /** The connection whose greeting the client has got, and that greeting's status. */
+  readonly server: ServerConnection | undefined;
+  readonly status: number;
 }
 
 /** These get no response. */
@@ -63,6 +64,7 @@ export class Session implements FlightOwner {
   readonly role: Role;
   readonly client: ClientConnection;
   readonly #host: SessionHost;
+  readonly #hasWaitedForGreeting: boolean;
   readonly #reader = new CommandReader();
   state = new SessionState();
   server: ServerConnection | undefined;
@@ -85,7 +87,7 @@ export class Session implements FlightOwner {
   #streamTail = '';
   #isClosed = false;
 
-  constructor({ id, role, channel, admission, server }: SessionStart, host: SessionHost) {
+  constructor({ id, role, channel, admission, server, status }: SessionStart, host: SessionHost) {
     [this.id, this.role, this.#admission, this.#host] = [id, role, admission, host];
     this.#allowsMultiStatements = (admission.login.capabilities & CAPABILITY.multiStatements) !== 0;
     this.client = new ClientConnection(channel, {
@@ -93,7 +95,9 @@ export class Session implements FlightOwner {
       onDrain: () => this.server?.resume(),
       onClose: () => this.close(),
     });
-    if (server.isOpen) this.#adopt(server);
+    this.state.onStatus(status);
+    this.#hasWaitedForGreeting = server === undefined;
+    if (server?.isOpen === true) this.#adopt(server);
   }
 
   get login(): Login {
@@ -133,7 +137,7 @@ export class Session implements FlightOwner {
   #step(): boolean {
     if (this.client.input.isStreaming) return this.#stream();
     if (this.isBusy) return this.#noticeEnd();
-    if (this.#isLoggingIn) return this.#proceed(undefined);
+    if (this.#isLoggingIn) return this.#proceed(undefined) || this.#admitWithoutServer();
     const command = this.#nextCommand();
     return command === undefined
       ? this.#rest()
@@ -147,6 +151,15 @@ export class Session implements FlightOwner {
     if (command === undefined || !this.#hasArrived) return this.#work(() => this.#logIn(server));
     this.#host.waiting.remove(this);
     return this.#dispatch(command, server);
+  }
+
+  /** The session then arrives at its first server as one that has moved. */
+  #admitWithoutServer(): boolean {
+    const isDue = this.#hasWaitedForGreeting || this.#host.waiting.isLongForLogin(this);
+    if (!isDue || this.isBusy || this.#isClosed) return false;
+    this.#dropServer();
+    this.#completeLogin(okPacket(0, this.state.status).subarray(HEADER));
+    return true;
   }
 
   /** A client that has left with nothing more to run is not waited for, so the server rolls its transaction back. */
@@ -251,12 +264,14 @@ export class Session implements FlightOwner {
     if (password === undefined) throw new CannotContinue('its account no longer exists');
     this.#host.waiting.add(this, (error) => this.#giveUp(error));
     const ok = await server.logIn(this.login, password);
-    if (this.#isLoggingIn) this.#completeLogin(server, ok);
-    else await arrive(this.#placement(server));
+    if (this.#isLoggingIn) {
+      this.#completeLogin(ok);
+      this.#begin(server);
+    } else await arrive(this.#placement(server));
     this.#hasArrived = server.isOpen;
   }
 
-  #completeLogin(server: ServerConnection, ok: Buffer): void {
+  #completeLogin(ok: Buffer): void {
     const { sequence, proof, login } = this.#admission;
     this.#isLoggingIn = false;
     this.#host.waiting.remove(this);
@@ -264,7 +279,6 @@ export class Session implements FlightOwner {
     this.client.write(
       packet(sequence, okForClient(ok, (login.capabilities & CAPABILITY.sessionTrack) !== 0, proof)),
     );
-    this.#begin(server);
   }
 
   #begin(server: ServerConnection): void {

@@ -8,7 +8,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { serviceOf } from '../accounts.ts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
-import { offered, type Greeting } from './protocol/handshake.ts';
+import { Greeter } from './greeter.ts';
+import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
 import type { Role } from './routing/news.ts';
 import type { Route } from './routing/route-table.ts';
@@ -26,7 +27,7 @@ const TIMING = {
   /** A client that has not logged in after this long is dropped, as by MariaDB's `connect_timeout`. */
   login: 10_000,
 } as const;
-/** A connection whose server's id is taken gets one from this range, which a server reaches only after a billion connections. */
+/** A connection without a server, or whose server's id is taken, gets one from this range, which a server reaches only after a billion connections. */
 const SPARE_IDS = [2 ** 30, 2 ** 31] as const;
 
 export interface SqlProxyOptions {
@@ -54,8 +55,7 @@ export class SqlProxy implements SessionHost {
   readonly #listeners: Server[] = [];
   /** An id is reserved from its greeting on. */
   readonly #sessions = new Map<number, Session | undefined>();
-  /** For each client that waits for its greeting, what to do after a change. */
-  readonly #ungreeted = new Set<() => void>();
+  readonly #greeter = new Greeter(this);
   readonly #events = Object.fromEntries(EVENTS.map((event) => [event, 0])) as Record<ProxyEvent, number>;
   #timer: NodeJS.Timeout | undefined;
   #isFast = false;
@@ -110,22 +110,22 @@ export class SqlProxy implements SessionHost {
     // This notices a client that leaves before its login.
     const onEnd = (): void => void socket.destroy();
     socket.on('end', onEnd).read(0);
-    let reserved: { readonly id: number; readonly server: ServerConnection } | undefined;
+    let reserved: { readonly id: number; readonly server: ServerConnection | undefined } | undefined;
     let timer: NodeJS.Timeout | undefined;
     try {
-      const [server, greeting] = await this.#firstServer(socket, role);
-      const id = this.#reserveId(greeting.connectionId);
+      const { server, greeting } = await this.#greeter.welcome(role, () => socket.destroyed);
+      const id = this.#reserveId(server?.id ?? randomInt(...SPARE_IDS));
       reserved = { id, server };
       timer = setTimeout(() => channel.socket.destroy(), TIMING.login);
       const admission = await channel.admit(offered(greeting, id), this.passwords);
       socket.off('end', onEnd);
-      const session = new Session({ id, role, channel, admission, server }, this);
+      const session = new Session({ id, role, channel, admission, server, status: greeting.status }, this);
       this.#sessions.set(id, session);
       session.advance();
       if (this.#timer === undefined) this.#schedule();
     } catch (error) {
       if (reserved !== undefined) this.#sessions.delete(reserved.id);
-      reserved?.server.close(false);
+      reserved?.server?.close(false);
       this.#refuse(channel, error);
     } finally {
       clearTimeout(timer);
@@ -138,36 +138,6 @@ export class SqlProxy implements SessionHost {
     if (!(error instanceof ServerError)) return void socket.destroy();
     socket.write(errorPacket(error instanceof LoginRefused ? error.sequence : 0, error));
     socket.destroySoon();
-  }
-
-  /** The client gets the greeting of a real server, so its version and the connection's id are the server's own. */
-  async #firstServer(socket: Socket, role: Role): Promise<[ServerConnection, Greeting]> {
-    const { promise, resolve, reject } = Promise.withResolvers<[ServerConnection, Greeting]>();
-    let server: ServerConnection | undefined;
-    const giveUp = (error: unknown): void => {
-      server?.close(false);
-      reject(error);
-    };
-    const attempt = (): void => {
-      if (socket.destroyed) return giveUp(new Error('the client has left'));
-      const verdict = server && this.routes.verdict(server.route, role, true);
-      if (typeof verdict === 'object') server?.cut(verdict.cut);
-      const route = server?.isOpen === true ? undefined : this.routes.choose(role);
-      if (route === undefined) return;
-      const next = (server = this.connect(route));
-      next.onLost = () => this.routes.noteRefusal(route);
-      next.greeting.then(
-        (greeting) => resolve([next, greeting]),
-        (error: unknown) => void (next.isOpen && giveUp(error)),
-      );
-    };
-    this.#ungreeted.add(attempt);
-    this.waiting.add(attempt, giveUp);
-    attempt();
-    return promise.finally(() => {
-      this.#ungreeted.delete(attempt);
-      this.waiting.remove(attempt);
-    });
   }
 
   #reserveId(preferred: number): number {
@@ -195,7 +165,7 @@ export class SqlProxy implements SessionHost {
 
   #reconsider(): void {
     for (const session of this.#sessions.values()) session?.reconsider();
-    for (const attempt of this.#ungreeted) attempt();
+    this.#greeter.reconsider();
     this.#report();
   }
 

@@ -5,6 +5,9 @@ import { noPrimary, tooManyWaiting } from './proxy-errors.ts';
 /** Twice as many as a server has connections. Each holds at most one command. */
 export const MOST_WAITING = 1_000;
 
+/** Some applications allow a login only two seconds, in ms. */
+const LOGIN_PATIENCE = 1_000;
+
 export interface WaitingRoomOptions {
   /** Returns the longest wait, in ms. */
   readonly limit: () => number;
@@ -41,6 +44,12 @@ export class WaitingRoom {
     }
     this.#waiting.set(waiter, { since: clock(), giveUp });
     if (this.size === 1) onUse();
+  }
+
+  /** Returns whether it has waited so long that a client might give up its login. */
+  isLongForLogin(waiter: object): boolean {
+    const { since = Infinity } = this.#waiting.get(waiter) ?? {};
+    return this.#options.clock() - since > LOGIN_PATIENCE;
   }
 
   remove(waiter: object): void {

@@ -176,28 +176,34 @@ test('a paused server slows statements down and cuts nothing', async () => {
   assert.equal(await response, '7');
 });
 
-test('without a primary, statements and logins get an error that says so, and one whose client has left never runs', async () => {
+test('without a primary, logins succeed, statements get an error that says so, and one whose client has left never runs', async () => {
   const leaver = await proxied.open();
   proxied.offer('closed');
   await until('the sessions have left', () =>
     proxied.proxy.sessions.every(({ server }) => server === undefined),
   );
   leaver.send(bytes([3], 'INSERT INTO t VALUES (1)'));
-  const [statement, login] = [client.value('INSERT INTO t VALUES (2)'), proxied.open().catch(String)];
+  const [statement, login] = [client.value('INSERT INTO t VALUES (2)'), proxied.open()];
+  const newcomer = await login;
+  const first = newcomer.value('SELECT 1');
   await waits(3);
   leaver.close();
   await waits(2);
   proxied.skipped += 600_000;
-  for (const error of [await statement, await login])
+  for (const error of [await statement, await first])
     assert.match(error, /error 1047 .*has had no primary for 600 s/);
   proxied.offer('open');
   assert.equal(await client.value('SELECT COUNT(*) FROM t'), '0');
+  assert.equal(await newcomer.value('SELECT CONCAT(DATABASE(), CONNECTION_ID())'), `app${newcomer.id}`);
 });
 
-test('only so many connections wait', async () => {
+test('only so many connections wait', async (t) => {
+  // Time stands still, so that none of them is greeted without a server.
+  const { now } = proxied;
+  t.mock.getter(ProxiedServer.prototype, 'now', () => now);
   proxied.offer('closed');
   await until('the session has left', () => proxied.proxy.sessions[0]?.server === undefined);
-  const sockets = Array.from({ length: MOST_WAITING }, () => connect(proxied.port, '127.0.0.1'));
+  const sockets = Array.from({ length: MOST_WAITING }, () => connect(proxied.port, '127.0.0.1').resume());
   await waits(MOST_WAITING);
   await assert.rejects(proxied.open(), /error 1040/);
   for (const socket of sockets) socket.destroy();

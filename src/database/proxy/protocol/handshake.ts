@@ -1,13 +1,13 @@
 /** The packets of a login with `mysql_native_password`, which is the method of all of Holdfast's accounts. Pure. */
-import { hash, timingSafeEqual } from 'node:crypto';
+import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { CAPABILITY, COMMAND, counted, Fields, integer, MARKER, ProtocolError } from './packets.ts';
 
-export const NATIVE_PASSWORD = 'mysql_native_password';
-export const SCRAMBLE_BYTES = 20;
+const NATIVE_PASSWORD = 'mysql_native_password';
+const SCRAMBLE_BYTES = 20;
 const PROTOCOL_VERSION = 10;
 const ZERO = Buffer.alloc(1);
 /** The length of a TLS request, which is also how a login begins. */
-export const LOGIN_HEAD_BYTES = 32;
+const LOGIN_HEAD_BYTES = 32;
 
 /**
  * The capabilities that the proxy understands: those up to `deprecateEof`, without compression. Bits 29 to 31 only concern the
@@ -149,6 +149,11 @@ function credentials({ user, database }: Login, token: Buffer): Buffer[] {
 function loginEnd({ capabilities, attributes }: Login): Buffer[] {
   const hasAttributes = (capabilities & CAPABILITY.attributes) !== 0;
   return [terminated(NATIVE_PASSWORD), ...(hasAttributes ? [counted(attributes)] : [])];
+}
+
+/** Some clients treat the scramble as text that ends at a zero byte. */
+export function newScramble(): Buffer {
+  return Buffer.from(randomBytes(SCRAMBLE_BYTES).toString('base64').slice(0, SCRAMBLE_BYTES));
 }
 
 /** Returns the request to authenticate again, with this scramble. */

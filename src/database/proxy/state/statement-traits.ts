@@ -177,10 +177,10 @@ function statementOf({ sql, code }: Piece): Statement {
 }
 
 function settingOf({ sql, code }: Piece): Setting {
-  const [, target] = /^\s*(use\b|set\s+names\b|set\s+[^=,]*=(?=[^,]*$))/i.exec(code) ?? [];
+  const [, target] = /^\s*(use\b|set\s+names\b|set\s[^=,]*=(?=[^,]*$))/i.exec(code) ?? [];
   // A quoted name is masked, and could be any.
   const key = target === undefined || /[`'"]/.test(target) ? sql : target.toLowerCase().replaceAll(/\s/g, '');
-  const readsVariables = /=.*@@|\bcharacter\s+set\b|\bcharset\b/is.test(code);
+  const readsVariables = /^[^=]*=.*@@|\bcharacter\s+set\b|\bcharset\b/is.test(code);
   const affectsParsing = /^\s*use\b|names|char|collation|sql_mode|old_mode/i.test(sql);
   return { sql, key, readsVariables, affectsParsing };
 }
@@ -199,12 +199,13 @@ const UNREPEATABLE =
 
 function isRepeatable(code: string): boolean {
   if (/^\s*use\b/i.test(code)) return true;
-  const calls = [...code.matchAll(/([\w$`]+)\s*\(/g)];
+  const calls = [...code.matchAll(/(?<![\w$`])([\w$`]+)\s*\(/g)];
   const isPure = calls.every(([, name = '']) => PURE_FUNCTION.test(name));
   return isPure && !UNREPEATABLE.test(code) && !USER_VARIABLE.test(code);
 }
 
-const NAME = String.raw`[\w$\u0080-\u00FF.\x60"]+`;
+/** The lookbehind keeps the search linear in a long word, such as a hex literal. */
+const NAME = String.raw`(?<![\w$\u0080-\u00FF.\x60"])[\w$\u0080-\u00FF.\x60"]+`;
 const SEQUENCE = new RegExp(
   String.raw`\blastval\s*\(\s*${NAME}\s*\)|\bprevious\s+value\s+for\s+${NAME}|${NAME}\.currval\b`,
   'gi',

@@ -1,0 +1,72 @@
+/**
+ * Finds the greeting for a new client. It is that of a real server, so the version and the connection's id are the server's own. Drivers
+ * allow a login only a few seconds, so during a longer pause the client gets an earlier greeting, and its first statement waits instead.
+ */
+import { newScramble, type Greeting } from './protocol/handshake.ts';
+import type { Role } from './routing/news.ts';
+import type { ServerConnection } from './server-connection.ts';
+import type { SessionHost } from './session-host.ts';
+
+export interface Welcome {
+  readonly greeting: Greeting;
+  /** The connection that has sent it. */
+  readonly server: ServerConnection | undefined;
+}
+
+export class Greeter {
+  readonly #host: SessionHost;
+  /** For each client that waits, what to do after a change. */
+  readonly #attempts = new Set<() => void>();
+  #last: Greeting | undefined;
+
+  constructor(host: SessionHost) {
+    this.#host = host;
+  }
+
+  /** Called when the routes may have changed, and while clients wait. */
+  reconsider(): void {
+    for (const attempt of this.#attempts) attempt();
+  }
+
+  /** @throws ServerError that the client is to get */
+  async welcome(role: Role, hasLeft: () => boolean): Promise<Welcome> {
+    const { waiting } = this.#host;
+    const { promise, resolve, reject } = Promise.withResolvers<Welcome>();
+    let server: ServerConnection | undefined;
+    const attempt = (): void => {
+      if (hasLeft()) return reject(new Error('the client has left'));
+      if (this.#last !== undefined && waiting.isLongForLogin(attempt))
+        return resolve({ greeting: { ...this.#last, scramble: newScramble() }, server: undefined });
+      const next = this.#replacement(server, role);
+      if (next === undefined) return;
+      server = next;
+      next.greeting.then(
+        (greeting) => resolve({ greeting: (this.#last = greeting), server: next }),
+        (error: unknown) => void (next.isOpen && reject(error)),
+      );
+    };
+    this.#attempts.add(attempt);
+    waiting.add(attempt, reject);
+    attempt();
+    let welcome: Welcome | undefined;
+    try {
+      return (welcome = await promise);
+    } finally {
+      this.#attempts.delete(attempt);
+      waiting.remove(attempt);
+      if (server !== welcome?.server) server?.close(false);
+    }
+  }
+
+  /** Returns a new connection, unless the present one may still greet. */
+  #replacement(present: ServerConnection | undefined, role: Role): ServerConnection | undefined {
+    const { routes } = this.#host;
+    const verdict = present && routes.verdict(present.route, role, true);
+    if (typeof verdict === 'object') present?.cut(verdict.cut);
+    const route = present?.isOpen === true ? undefined : routes.choose(role);
+    if (route === undefined) return undefined;
+    const server = this.#host.connect(route);
+    server.onLost = () => routes.noteRefusal(route);
+    return server;
+  }
+}
