@@ -23,3 +23,7 @@ test('a standby passes its role on only to a replica that stays and can apply wr
   assert.equal(beside({ isStopping: true }), false);
   assert.equal(hasSuccessor([undefined, { role: 'replica' }]), false);
 });
+
+test('the topology does not change while a former primary still accepts writes', () => {
+  assert.equal(allDesire('replication', [{ role: 'primary', wanted: 'replication' }]), false);
+});
