@@ -28,9 +28,11 @@ export async function deploymentsByHand(client: KubeClient, namespace: string): 
       template: { metadata: { labels: { baseline: name } }, spec: podSpec },
     },
   });
+  // Without the sidecar, the container needs the URL that the sidecar has.
+  const directUrl = pod.initContainers?.at(-1)?.env?.filter(({ name }) => name === 'DATABASE_URL') ?? [];
   const containers = pod.containers.map((container) => {
     const { startupProbe: _, ...rest } = container;
-    return rest;
+    return { ...rest, env: (rest.env ?? []).filter(({ name }) => name !== 'DATABASE_URL').concat(directUrl) };
   });
   const items = [
     DATABASE_ACCESS,
