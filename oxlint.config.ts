@@ -20,6 +20,9 @@ export default defineConfig({
     'typescript/switch-exhaustiveness-check': 'error',
     'typescript/no-unsafe-type-assertion': 'off',
     'typescript/consistent-return': 'off',
+    'typescript/no-meaningless-void-operator': 'off',
+    'typescript/no-unsafe-class-instance-assignment': 'off',
+    'typescript/no-unsafe-never': 'off',
     complexity: ['error', { max: 10, variant: 'modified' }],
     'max-depth': ['error', { max: 3 }],
     'max-params': ['error', { max: 4 }],
@@ -38,7 +41,17 @@ export default defineConfig({
     ...importRules(),
     {
       files: ['**/*.test.ts', 'test/**/*.ts', 'bench/**/*.ts'],
-      rules: { 'typescript/no-floating-promises': 'off' },
+      // A property that is not awaited cannot fail its test, so only the runner's own calls may float.
+      rules: {
+        'typescript/no-floating-promises': [
+          'error',
+          {
+            allowForKnownSafeCalls: [
+              { from: 'package', package: 'node:test', name: ['test', 'suite', 'describe', 'it'] },
+            ],
+          },
+        ],
+      },
     },
   ],
 });

@@ -24,7 +24,7 @@ database: { topology: single }
 migrations: { path: ./migrations }
 `,
   'shop/web/Dockerfile':
-    'FROM localhost/holdfast-test/node:24\nCOPY server.js /\nUSER 10001\nCMD ["node", "/server.js"]\n',
+    'FROM localhost/holdfast-test/node:26\nCOPY server.js /\nUSER 10001\nCMD ["node", "/server.js"]\n',
   'shop/migrations/V1__orders.sql': 'CREATE TABLE orders (id INT PRIMARY KEY);\n',
   // The base image is only in the storage of the test cluster's Buildah.
   'bin/buildah': `#!/bin/bash

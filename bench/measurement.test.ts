@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { array, assert as check, integer, property } from 'fast-check';
 import { median, reported } from './measurement.ts';
 
-test('the median has as many values below as above it', () => {
-  check(
+test('the median has as many values below as above it', async () => {
+  await check(
     property(array(integer({ min: -1000, max: 1000 }), { minLength: 1 }), (values) => {
       const middle = median(values);
       const below = values.filter((value) => value < middle).length;

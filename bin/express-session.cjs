@@ -1,5 +1,4 @@
 // `require('holdfast/express-session')`, for services in CommonJS; otherwise as express-session.js.
-require('./older-node.cjs');
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 

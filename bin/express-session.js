@@ -1,6 +1,5 @@
 // `holdfast/express-session`: the sources in the repository, what they are compiled to in the package.
 import { existsSync } from 'node:fs';
-import './older-node.cjs';
 
 const source = new URL('../src/session/express-sessions.ts', import.meta.url);
 const built = new URL('../dist/session/express-sessions.js', import.meta.url);

@@ -8,29 +8,26 @@ import * as modules from 'node:module';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { keepTimeouts } from './older-node.cjs';
 
 const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
 const [major = 0] = process.versions.node.split('.').map(Number);
-const hasSource = existsSync(source);
+const OLDEST_NODE = 26;
 /** A process has loaded its code after this many ms. */
 const LOADED_AFTER = 5_000;
 
-// The sources have `using` declarations, which Node runs since 24.
-if (major >= (hasSource ? 24 : 20)) await run();
+if (major >= OLDEST_NODE) await run();
 else runWith(ownNode());
 
 async function run() {
-  if (major < 24) keepTimeouts();
   // The cache is in the user's own folder, because others could plant code in a shared one. Without such a folder it is
   // off.
   const { XDG_CACHE_HOME, HOME } = process.env;
   const caches = XDG_CACHE_HOME ?? (HOME === undefined ? undefined : join(HOME, '.cache'));
-  if (caches !== undefined) modules.enableCompileCache?.(join(caches, 'holdfast'));
+  if (caches !== undefined) modules.enableCompileCache(join(caches, 'holdfast'));
   // Node writes the cache on a clean exit, which a controller or an agent may never have.
-  setTimeout(() => modules.flushCompileCache?.(), LOADED_AFTER).unref();
-  await import(hasSource ? source : built);
+  setTimeout(() => modules.flushCompileCache(), LOADED_AFTER).unref();
+  await import(existsSync(source) ? source : built);
 }
 
 /** The `node` package beside this one. */
@@ -39,7 +36,7 @@ function ownNode() {
     return modules.createRequire(import.meta.url).resolve('node/bin/node');
   } catch {
     process.stderr.write(
-      `holdfast: Node ${hasSource ? 24 : 20} or newer is needed, this is ${process.versions.node}\n`,
+      `holdfast: Node ${OLDEST_NODE} or newer is needed, this is ${process.versions.node}\n`,
     );
     process.exit(2);
   }

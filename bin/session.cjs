@@ -1,5 +1,4 @@
-// `require('holdfast/session')`, for services in CommonJS; otherwise as session.js. Node 20.19 and newer can require modules.
-require('./older-node.cjs');
+// `require('holdfast/session')`, for services in CommonJS; otherwise as session.js.
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 

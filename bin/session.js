@@ -1,6 +1,5 @@
 // `holdfast/session`: the sources in the repository, what they are compiled to in the package.
 import { existsSync } from 'node:fs';
-import './older-node.cjs';
 
 const source = new URL('../src/session/index.ts', import.meta.url);
 const built = new URL('../dist/session/index.js', import.meta.url);

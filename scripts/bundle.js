@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
+import { buildAssets } from '../src/dashboard/build-assets.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -26,7 +27,7 @@ export const BUNDLE_OPTIONS = {
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'error',
   // Bundled CommonJS packages call `require`, which an ES module lacks.
   banner: {
@@ -54,16 +55,9 @@ export async function bundle(dist) {
     outdir,
   });
   writeFileSync(join(dist, 'main.js'), "import './program/main.js';\n");
-  writeFileSync(join(outdir, 'assets.json'), JSON.stringify(await pageAssets()));
+  const assets = await buildAssets(join(root, 'src/dashboard/page'), esbuild.build);
+  writeFileSync(join(outdir, 'assets.json'), JSON.stringify(assets));
   writeFileSync(join(dist, 'LICENSES.txt'), licenses(Object.keys(metafile.inputs)));
-}
-
-/** The builder is compiled first, because Node 20 cannot import TypeScript. */
-async function pageAssets() {
-  const source = readFileSync(join(root, 'src/dashboard/build-assets.ts'), 'utf8');
-  const { code } = await esbuild.transform(source, { loader: 'ts' });
-  const { buildAssets } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
-  return buildAssets(join(root, 'src/dashboard/page'), esbuild.build);
 }
 
 /** The licenses of the bundled libraries require their notices to travel with the code. */

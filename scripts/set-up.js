@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Node 24 comes from the npm packages. The machine's own Node is only used to get here. */
+/** Node 26 comes from the npm packages. The machine's own Node is only used to get here. */
 export const node = join(root, 'node_modules', 'node', 'bin', 'node');
 
 /** Programs that the product runs, with their Debian packages. */
@@ -60,10 +60,13 @@ export function run(program, args) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-/** The npm packages of the lock file, Node 24 among them. */
+/** The npm packages of the lock file, Node 26 among them. */
 export function installPackages() {
   const installed = join(root, 'node_modules', '.package-lock.json');
   if (existsSync(node) && existsSync(installed) && sameVersions(installed)) return;
+  // Node links against it since 25, and a minimal Debian lacks it.
+  const { status, stdout } = spawnSync('/sbin/ldconfig', ['-p'], { encoding: 'utf8' });
+  if (status === 0 && !stdout.includes('libatomic.so.1')) installDebian(['libatomic1'], ['libatomic']);
   say('installing the npm packages of the lock file (npm ci)');
   run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error']);
 }

@@ -45,7 +45,7 @@ const REFUSED =
   wsrep_retry_autocommit wsrep_provider_options skip_grant_tables init_file plugin_load_add datadir general_log_file
   secure_file_priv lower_case_table_names innodb_page_size autocommit sql_log_bin`.split(/\s+/);
 
-test('no case, dash or prefix gets a refused variable through, on any topology', () => {
+test('no case, dash or prefix gets a refused variable through, on any topology', async () => {
   const prefixes = fc.array(
     fc.constantFrom('loose_', 'skip_', 'maximum_', 'enable_', 'disable_', 'autoset_'),
     {
@@ -53,13 +53,13 @@ test('no case, dash or prefix gets a refused variable through, on any topology',
     },
   );
   const spelling = fc
-    .tuple(prefixes, fc.constantFrom(...REFUSED), fc.infiniteStream(fc.boolean()))
+    .tuple(prefixes, fc.constantFrom(...REFUSED), fc.iterator(fc.boolean(), { minLength: Infinity }))
     .map(([before, name, coins]) =>
       [...before, name]
         .join('')
         .replaceAll(/./g, (c) => (coins.next().value ? c : c.toUpperCase().replace('_', '-'))),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(spelling, fc.constantFrom('single', 'replication', 'galera'), (name, topology) => {
       assert.throws(() => withSettings({ [name]: '1' }, topology), /remove it: /);
     }),
@@ -92,8 +92,8 @@ test('an external database has neither settings nor an image', () => {
     assert.throws(() => parsed(`{ topology: external, url: { from: URL }, ${key} }`), /does not manage/);
 });
 
-test('a size is a power of 1024, exact to 64 bits', () => {
-  fc.assert(
+test('a size is a power of 1024, exact to 64 bits', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(0n, 2n ** 64n), fc.nat(3), fc.constantFrom('', 'i'), (number, unit, i) => {
       assert.equal(settingNumber(`${number}${'KmGt'[unit]}${i}`), String(number << BigInt(10 * unit + 10)));
       assert.equal(settingNumber(String(number)), String(number));

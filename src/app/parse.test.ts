@@ -666,14 +666,14 @@ const nearlyValid = fc.letrec((tie) => ({
   ),
 })).node;
 
-test('any text gives an application, or problems with positions inside the text', () => {
+test('any text gives an application, or problems with positions inside the text', async () => {
   const texts = fc.oneof(
     fc.string({ unit: 'binary', maxLength: 60 }),
     fc.string({ unit: fc.constantFrom(...'ab:-\n \t{}[]&*!|>"\'#%@,?\r'.split('')), maxLength: 30 }),
     anyJson,
     nearlyValid.map((value) => JSON.stringify(value, undefined, 1)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       try {
         parseApp(text, 'holdfast.yaml');

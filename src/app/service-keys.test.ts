@@ -167,8 +167,8 @@ test('each platform names the keys that it does not use', () => {
   );
 });
 
-test('a template inserts values as they are', () => {
-  fc.assert(
+test('a template inserts values as they are', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (text, value) => {
       const template = `${text.replaceAll('$', '$$$$')}\${A}`;
       assert.equal(
@@ -179,10 +179,10 @@ test('a template inserts values as they are', () => {
   );
 });
 
-test('an env file is read with any line ending, comments, exports and quotes', () => {
+test('an env file is read with any line ending, comments, exports and quotes', async () => {
   const value = fc.stringMatching(/^[a-z $=#\\"\n]*$/);
   const entries = fc.dictionary(fc.stringMatching(/^[A-Z][A-Z_]{0,5}$/), value);
-  fc.assert(
+  await fc.assert(
     fc.property(
       entries,
       fc.constantFrom('\n', '\r\n', '\r'),

@@ -45,12 +45,12 @@ test('each problem is reported in the file that causes it', () => {
   assert.throws(() => merged(BASE, '- a list'), { message: /^1\.yaml:1:1 {2}expected a map/ });
 });
 
-test('merging a file twice, or an empty map, changes nothing', () => {
+test('merging a file twice, or an empty map, changes nothing', async () => {
   const map = fc.dictionary(
     fc.constantFrom('a', 'b'),
     fc.oneof(fc.nat(), fc.constant(null), fc.dictionary(fc.constantFrom('a', 'b'), fc.option(fc.nat()))),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(map, map, (base, over) => {
       const once = JSON.stringify(mergeValues(base, over));
       assert.equal(JSON.stringify(mergeValues(JSON.parse(once), over)), once);

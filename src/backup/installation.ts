@@ -6,7 +6,6 @@ import { Archive } from './archive/archive.ts';
 import type { ApplicationState } from './archive/application-state.ts';
 import { identityOf } from './archive/keys.ts';
 import type { ClaimStore } from './archive/writer-claim.ts';
-import { requireZstd } from './archive/sealing.ts';
 import { settingsAt, type BackupSettings } from './settings.ts';
 import { readOnly } from './store/object-store.ts';
 import { openStore } from './store/open-store.ts';
@@ -58,7 +57,6 @@ export async function openArchive(
 ): Promise<Archive> {
   const { settings, env } = installation;
   const { from: to = settings.to, identities = [], isReadOnly = false } = source;
-  requireZstd();
   const [store, seed] = await Promise.all([
     openStore(settingsAt(settings, to), env, { work }),
     installation.seed(),

@@ -16,7 +16,7 @@ async function all(from: AsyncIterable<string>): Promise<string[]> {
 test('lines come out whole however the stream is chunked, even within a character', async () => {
   const line = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !text.includes('\n'));
   await fc.assert(
-    fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 9 }), async (wanted, size) => {
+    fc.property(fc.array(line), fc.integer({ min: 1, max: 9 }), async (wanted, size) => {
       const text = wanted.map((one) => `${one}\n`).join('');
       assert.deepEqual(await all(lines(pieces(Buffer.from(text), size))), wanted);
     }),

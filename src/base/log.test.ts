@@ -36,8 +36,8 @@ test('drops records below HOLDFAST_LOG_LEVEL, and refuses an unknown level', () 
   );
 });
 
-test('any message stays on one JSON line, which converts back to the text form', () => {
-  fc.assert(
+test('any message stays on one JSON line, which converts back to the text form', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (message) => {
       const lines = logged(POD, message);
       assert.ok(lines.every((line) => !line.includes('\n')));

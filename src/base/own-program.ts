@@ -2,8 +2,7 @@
  * Locates Holdfast's own files. The bundle is two folders below the package's root, as this file is, so other modules
  * must ask here.
  */
-// A namespace import is needed because Node 20 does not export `getCompileCacheDir`.
-import * as modules from 'node:module';
+import { getCompileCacheDir } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -17,6 +16,6 @@ export const ownProgram: string = join(PACKAGE_FOLDER, 'bin/holdfast.js');
  * @param otherwise the folder to use when this process has no cache
  */
 export function ownCompiledCode(otherwise: string): string {
-  const ofThisVersion = (modules as Partial<typeof modules>).getCompileCacheDir?.();
+  const ofThisVersion = getCompileCacheDir();
   return ofThisVersion === undefined ? otherwise : dirname(ofThisVersion);
 }

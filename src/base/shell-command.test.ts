@@ -64,8 +64,8 @@ test("a container's shell passes the stop signal on, and waits for its command",
   assert.equal(spawnSync(program, args).status, 7);
 });
 
-test('a quoted word reaches the program unchanged', () => {
-  const words = fc.sample(fc.string(), 200);
+test('a quoted word reaches the program unchanged', async () => {
+  const words = await fc.sample(fc.string(), { numRuns: 200 });
   const printed = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`], {
     encoding: 'utf8',
   });

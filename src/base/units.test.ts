@@ -32,8 +32,8 @@ test('a text without a known unit is no quantity', () => {
   }
 });
 
-test('a duration is never parsed as a size', () => {
-  fc.assert(
+test('a duration is never parsed as a size', async () => {
+  await fc.assert(
     fc.property(fc.nat({ max: 999_999_999 }), fc.constantFrom('ms', 's', 'm', 'h'), (count, unit) => {
       assert.ok(Number.isSafeInteger(parseDuration(`${count}${unit}`)));
       assert.ok(Number.isNaN(parseSize(`${count}${unit}`)));

@@ -142,8 +142,8 @@ const situation = fc.record(
   { requiredKeys: ['leaving', 'awaitsRouters'] },
 );
 
-test('in every situation each condition has a reason and a sentence, and they never contradict each other', () => {
-  fc.assert(
+test('in every situation each condition has a reason and a sentence, and they never contradict each other', async () => {
+  await fc.assert(
     fc.property(situation, fc.boolean(), (result, paused) => {
       const conditions = conditionsOf(result, paused);
       for (const { reason, message, type } of conditions) {

@@ -215,8 +215,8 @@ const anyInstance = fc.record({
   mayRun: fc.boolean(),
 });
 
-test('whatever runs, a contract is due exactly when enough new instances are ready and no old one can run', () => {
-  fc.assert(
+test('whatever runs, a contract is due exactly when enough new instances are ready and no old one can run', async () => {
+  await fc.assert(
     fc.property(fc.array(anyInstance, { maxLength: 6 }), (all) => {
       const instances = all.map(({ template, ...over }, at) => instance(`pages-${at}`, template, over));
       const ready = all.filter(({ template, state }) => template === 'p2' && state === 'ready').length;

@@ -497,8 +497,8 @@ function injure(machine: SimulatedMachine, event: { kind: string; index?: number
   machine.kill(instances[(event.index ?? 0) % Math.max(1, instances.length)]?.id ?? '');
 }
 
-test('it converges through instance and router kills and scale changes, wherever it is interrupted', () => {
-  fc.assert(
+test('it converges through instance and router kills and scale changes, wherever it is interrupted', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fault, fc.nat(5)), { maxLength: 40 }), (history) => {
       const machine = new SimulatedMachine();
       let scale: Record<string, number> = {};

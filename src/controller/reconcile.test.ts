@@ -84,7 +84,7 @@ async function simulate({ isInstalled, before, last, after }: Story): Promise<Si
 test('whatever happens to controllers, a release ends as if nothing had happened', async () => {
   const known = new Map<string, State>();
   await fc.assert(
-    fc.asyncProperty(story, async (all) => {
+    fc.property(story, async (all) => {
       const last: Release = { ...all.last, kind: 'good' };
       const simulation = await simulate({ ...all, last });
       assert.deepEqual(simulation.state(), await undisturbed(last, known));
@@ -98,7 +98,7 @@ test('whatever happens to controllers, a release ends as if nothing had happened
 test('whatever happens to controllers, a bad release leaves the last known good spec active', async () => {
   const known = new Map<string, State>();
   await fc.assert(
-    fc.asyncProperty(story, fc.constantFrom('fails', 'never-ready'), async (all, kind) => {
+    fc.property(story, fc.constantFrom('fails', 'never-ready'), async (all, kind) => {
       const last: Release = { ...all.last, number: 9, files: 9, kind };
       const simulation = await simulate({ ...all, last, isInstalled: true });
       const { inForce, accepted, refused } = simulation.memory;

@@ -1,4 +1,4 @@
-/** Bundles the page. `scripts/bundle.js` loads this file by itself, so it imports only Node's own modules. */
+/** Bundles the page. */
 import { basename, join } from 'node:path';
 import type { build } from 'esbuild';
 

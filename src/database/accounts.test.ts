@@ -13,8 +13,8 @@ import {
 
 const password = fc.string({ unit: 'binary' });
 
-test('each line is one whole statement, whatever the passwords', () => {
-  fc.assert(
+test('each line is one whole statement, whatever the passwords', async () => {
+  await fc.assert(
     fc.property(password, password, (first, second) => {
       const sql = accountsSql({
         database: 'shop',

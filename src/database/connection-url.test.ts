@@ -17,8 +17,8 @@ const target = fc.record(
 
 const isNameable = (database: string): boolean => database !== '.' && database !== '..';
 
-test('a URL is read back as it was built, whatever the user, password and database', () => {
-  fc.assert(
+test('a URL is read back as it was built, whatever the user, password and database', async () => {
+  await fc.assert(
     fc.property(target, text.filter(isNameable), (parts, database) => {
       const read = parseConnectionUrl(connectionUrl({ ...parts, database }));
       assert.deepEqual(read, database === '' ? parts : { ...parts, database });

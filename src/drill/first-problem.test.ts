@@ -25,8 +25,8 @@ test('a drill fails if a symptom, a warning or nothing comes first', () => {
   assert.match(judgeFirstProblem(killed, ['web'], waits).wrong ?? '', /began with "router: being updated"/);
 });
 
-test('no mix of states that a sample may catch fails a drill', () => {
-  fc.assert(
+test('no mix of states that a sample may catch fails a drill', async () => {
+  await fc.assert(
     fc.property(anyStatus, fc.constantFrom('database', 'ledger', 'web'), (status, victim) => {
       assert.equal(judgeFirstProblem(status, [victim]).wrong, undefined);
     }),

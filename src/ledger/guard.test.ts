@@ -129,19 +129,16 @@ async function forkIn(history: readonly [(typeof ACTIONS)[number], number, numbe
 
 test('no origin gets two histories, whatever happens to the database, the store and the processes', async () => {
   await fc.assert(
-    fc.asyncProperty(histories, async (history) => (await forkIn(history, true)) === undefined),
+    fc.property(histories, async (history) => (await forkIn(history, true)) === undefined),
     { numRuns: 300 },
   );
 });
 
 test('a store that overwrites without comparing is caught', async () => {
-  const property = fc.asyncProperty(
-    histories,
-    async (history) => (await forkIn(history, false)) === undefined,
+  const property = fc.property(histories, async (history) => (await forkIn(history, false)) === undefined);
+  await assert.rejects(fc.assert(property, { numRuns: 3_000, endOnFailure: true }), (error: Error) =>
+    String(error.cause).includes('returning false'),
   );
-  const { failed, errorInstance } = await fc.check(property, { numRuns: 3_000, endOnFailure: true });
-  assert.ok(failed);
-  assert.match(String(errorInstance), /returning false/);
 });
 
 test('a log that was signed by version 0.2.0 keeps its origin, and each installation gives a new log its own', async () => {

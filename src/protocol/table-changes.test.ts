@@ -51,8 +51,8 @@ const step = fc.record({
   ),
 });
 
-test('a delta turns any table since its base into the full table', () => {
-  fc.assert(
+test('a delta turns any table since its base into the full table', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 2, maxLength: 6 }), fc.nat(5), (steps, first) => {
       const made: TestTable[] = [];
       for (const each of steps) made.push(following(made.at(-1) ?? NO_TABLE, each));

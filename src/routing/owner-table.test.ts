@@ -23,8 +23,8 @@ test('the owner of a key is the owner of its slot', () => {
   assert.equal(ownerOf(table, 'bob'), undefined);
 });
 
-test('a table survives JSON', () => {
-  fc.assert(
+test('a table survives JSON', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(99), { maxLength: 12 }), (numbers) => {
       const table = steadyTable(undefined, 'login', equallyWeighted(numbers.map((n) => `login-${n}`)));
       assert.deepEqual(decodeTable(JSON.parse(JSON.stringify(encodeTable(table)))), table);

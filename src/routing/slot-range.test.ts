@@ -13,8 +13,8 @@ const column = fc
     return values;
   });
 
-test('ranges end where a slot-by-slot scan says they do', () => {
-  fc.assert(
+test('ranges end where a slot-by-slot scan says they do', async () => {
+  await fc.assert(
     fc.property(column, column, (first, second) => {
       const starts = [...first.keys()].filter(
         (at) => first[at] !== first[at - 1] || second[at] !== second[at - 1],

@@ -37,8 +37,8 @@ function scenes(
   return { tables, history };
 }
 
-test('a slot’s moves match the tables, as far back as is known', () => {
-  fc.assert(
+test('a slot’s moves match the tables, as far back as is known', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(5), { minLength: 1, maxLength: 8 }),
       fc.array(fc.nat(SLOTS - 1), { minLength: 20, maxLength: 20 }),

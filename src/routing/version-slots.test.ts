@@ -11,7 +11,7 @@ const named = (prefix: string, length: number): string[] =>
   Array.from({ length }, (_, n) => `${prefix}-${n}`);
 const count = fc.integer({ min: 1, max: 4 });
 
-test('the new version has exactly its share of the slots, however many instances come and go', () => {
+test('the new version has exactly its share of the slots, however many instances come and go', async () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 99 }), count, count), { maxLength: 3 });
   const property = fc.property(steps, (changes) => {
     let table = steadyTable(undefined, 'web', equallyWeighted(named('old', 3)));
@@ -26,5 +26,5 @@ test('the new version has exactly its share of the slots, however many instances
       assert.equal(splitTable(table, ids, split), table);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 15 });
+  await fc.assert(property, { seed: 1, numRuns: 15 });
 });

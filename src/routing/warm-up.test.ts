@@ -52,9 +52,9 @@ test('a new instance begins with a tenth of what each other one has', () => {
   assert.equal(held(after, 'login-3'), Math.floor(SLOTS / 21));
 });
 
-test('the share of new instances only grows, by the fewest moves, and in the end all are even', () => {
+test('the share of new instances only grows, by the fewest moves, and in the end all are even', async () => {
   const looks = fc.array(fc.integer({ min: 0, max: 40_000 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 8 }),
       fc.integer({ min: 1, max: 3 }),

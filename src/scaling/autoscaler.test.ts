@@ -137,9 +137,9 @@ test('a count that is lowered manually or by the file stays while the load allow
   }
 });
 
-test('over a day of load it is never too small for long, does not flap, and stays within the file’s bounds', () => {
+test('over a day of load it is never too small for long, does not flap, and stays within the file’s bounds', async () => {
   const looks = 86_400_000 / LOOK;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 200, max: 5_000 }),
       fc.double({ min: 0, max: 0.15, noNaN: true }),

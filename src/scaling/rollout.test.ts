@@ -195,8 +195,8 @@ const anyInstances = fc
     ),
   );
 
-test('from any state it converges on the desired number of ready instances of the desired revision', () => {
-  fc.assert(
+test('from any state it converges on the desired number of ready instances of the desired revision', async () => {
+  await fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
       let seen: RolloutInstance[] = start;
       for (let now = NOW; now < NOW + 60 * 15_000; now += 15_000)
@@ -219,8 +219,8 @@ function endangers(before: RolloutInstance[], plan: readonly InstanceStep[], cou
   return left.length < Math.min(count, ready.length);
 }
 
-test('no plan removes a ready instance that is needed', () => {
-  fc.assert(
+test('no plan removes a ready instance that is needed', async () => {
+  await fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
       assert.ok(!endangers(start, planRollout({ ...desired, count }, start, busy, NOW), count));
     }),
@@ -279,8 +279,8 @@ function assertNoneBesideOld(step: InstanceStep, all: RolloutInstance[]): void {
     );
 }
 
-test('with recreate, no instance starts while an old one runs', () => {
-  fc.assert(
+test('with recreate, no instance starts while an old one runs', async () => {
+  await fc.assert(
     fc.property(anyRollout, ([count, old, order]) => {
       const end = rollOut({ count, replacement: 'recreate' }, old, order, assertNoneBesideOld);
       assert.deepEqual(
@@ -296,8 +296,8 @@ test('with recreate, no instance starts while an old one runs', () => {
   );
 });
 
-test('in place, each ordinal has one process at a time, and only one is missing at a time', () => {
-  fc.assert(
+test('in place, each ordinal has one process at a time, and only one is missing at a time', async () => {
+  await fc.assert(
     fc.property(anyRollout, ([count, old, order]) => {
       const end = rollOut({ count, replacement: 'in-place' }, old, order, (step, all) => {
         const own = all.filter(({ ordinal }) => ordinal <= count);

@@ -98,9 +98,13 @@ test(`any text in a migration passes through Helm unchanged (seed ${SEED})`, asy
     fc.string({ unit: 'binary', maxLength: 2 }).filter((text) => !/[\0\r\n]/.test(text)),
     fc.constantFrom('{', '{{', '}}', '\\', '"', '<no value>', '\u0085', '\u2029', '\uffff', '\t', '\u001b'),
   );
-  const files = fc
-    .sample(fc.string({ unit, minLength: 10, maxLength: 40 }), { seed: SEED, numRuns: 200 })
-    .map((text, index) => [`migrations/V${index + 1}__a.sql`, `-- a ${text}\nSELECT 1;\n`] as const);
+  const texts = await fc.sample(fc.string({ unit, minLength: 10, maxLength: 40 }), {
+    seed: SEED,
+    numRuns: 200,
+  });
+  const files = texts.map(
+    (text, index) => [`migrations/V${index + 1}__a.sql`, `-- a ${text}\nSELECT 1;\n`] as const,
+  );
   await using folder = await AppFolder.create(SHOP, {
     files: { 'app.ini': '', ...Object.fromEntries(files) },
     env,

@@ -24,7 +24,7 @@ async function readByHelm(values: string): Promise<unknown> {
 
 test('text that looks like a number, a boolean or a date stays text for Helm and for Holdfast', async () => {
   const numberLike = fc.string({ unit: fc.constantFrom(...'0019_.+-:eEbBoOxXfp'.split('')), maxLength: 6 });
-  const values = { texts: [...WORDS, ...fc.sample(numberLike, 5_000)], on: 1.5 };
+  const values = { texts: [...WORDS, ...(await fc.sample(numberLike, { numRuns: 5_000 }))], on: 1.5 };
   assert.deepEqual(await readByHelm(toYaml(values)), values);
   assert.deepEqual(parse(toYaml(values)), values);
 });

@@ -163,7 +163,7 @@ async function compare(
 test('variables, env files, overrides, extends and include mean what they mean to Compose', async () => {
   const program = await cachedProgram('docker-compose');
   await fc.assert(
-    fc.asyncProperty(projects, (files) => compare(program, files)),
+    fc.property(projects, (files) => compare(program, files)),
     { seed: SEED, numRuns: RUNS, endOnFailure: true },
   );
 });

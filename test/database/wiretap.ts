@@ -24,7 +24,7 @@ export class Wiretap implements Disposable {
   }
 
   #pass(from: Socket, to: Socket): void {
-    from.on('data', (data) => this.#heard.push(data));
+    from.on('data', (data: Buffer) => this.#heard.push(data));
     from.on('error', () => undefined);
     from.on('close', () => to.destroy());
     from.pipe(to);

@@ -77,7 +77,7 @@ describe('the commands of the Kubernetes page', () => {
       .replaceAll('registry.example', user.host)
       // The test cluster does not enforce NetworkPolicies, which must be all that doctor objects to.
       .replace(/^holdfast doctor .*/m, `[ "$($& | grep ✘ | grep -v 'network policies')" = '' ]`)
-      .replaceAll('docker.io/library/node:24-slim', NODE);
+      .replaceAll('docker.io/library/node:26-slim', NODE);
     return succeeded(await shell(script)).output;
   }
   async function followAll(section: string): Promise<string> {

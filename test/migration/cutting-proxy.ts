@@ -46,7 +46,7 @@ export async function startCuttingProxy(port: number): Promise<CuttingProxy> {
       if (deaf) cut();
       else client.write(data);
     });
-    client.on('data', (data) => {
+    client.on('data', (data: Buffer) => {
       if (trap?.packet.equals(data) === true && (trap.left -= 1) === 0) {
         if (trap.moment === 'before') return cut();
         deaf = true;

@@ -157,7 +157,7 @@ test('no secret that an application sends is in a recording', () =>
   withDatabase(server, async (database) => {
     await database.run(setOf({ 'V1__members.sql': members }));
     const text = fc.string({ unit: 'binary', maxLength: 12 });
-    const secrets = fc.sample(
+    const secrets = await fc.sample(
       fc.tuple(text, text).map(([one, other]) => `${one}kqz${other}`),
       { numRuns: 60, seed: 20_260 },
     );

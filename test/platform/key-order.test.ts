@@ -159,7 +159,7 @@ function shuffled<T>(value: T, random: () => number, keepsOrder = false): T {
   return Object.fromEntries(entries.toSorted((a, b) => a.rank - b.rank).map(({ entry }) => entry)) as T;
 }
 
-test('no hash changes when keys are shuffled', () => {
+test('no hash changes when keys are shuffled', async () => {
   const hashesOf = (spec: object, mix: <T>(value: T) => T): unknown => {
     const app = appFromData(spec);
     const { objects } = current.prepared(app, USER_OBJECTS);
@@ -172,14 +172,18 @@ test('no hash changes when keys are shuffled', () => {
       command && commands.commandSetOf(mix(app), command),
     ];
   };
-  fc.assert(
-    fc.property(fc.constantFrom(...SPECS), fc.infiniteStream(fc.noBias(fc.nat())), (spec, numbers) => {
-      const random = (): number => numbers.next().value as number;
-      assert.deepEqual(
-        hashesOf(spec, (value) => shuffled(value, random)),
-        hashesOf(spec, (value) => value),
-      );
-    }),
+  await fc.assert(
+    fc.property(
+      fc.constantFrom(...SPECS),
+      fc.iterator(fc.noBias(fc.nat()), { minLength: Infinity }),
+      (spec, numbers) => {
+        const random = (): number => numbers.next().value as number;
+        assert.deepEqual(
+          hashesOf(spec, (value) => shuffled(value, random)),
+          hashesOf(spec, (value) => value),
+        );
+      },
+    ),
     { seed: 52, numRuns: 40 },
   );
 });

@@ -99,7 +99,7 @@ test('every line is JSON, whatever bytes a request has', async () => {
   );
   const text = fc.string({ unit }).map((one) => one.replaceAll(/[\r\n]/g, ''));
   const long = ['\u00ff', '"', '\\'].map((one): [string, string] => [one.repeat(5_000), one.repeat(5_000)]);
-  const requests = [...fc.sample(fc.tuple(text, text), { seed: 1, numRuns: 100 }), ...long].map(
+  const requests = [...(await fc.sample(fc.tuple(text, text), { seed: 1, numRuns: 100 })), ...long].map(
     ([path, host]) => `GET /${path} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`,
   );
   requests.push('"not" HTTP\r\n\r\n', 'PURGE /last HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');

@@ -193,7 +193,7 @@ const ODD: Readonly<Record<Kind, fc.Arbitrary<Odd>>> = {
 
 for (const kind of kinds) {
   test(`router and instance find the same ${kind} in any request`, async () => {
-    const odd = fc.sample(ODD[kind], { numRuns: REQUESTS, seed: 1 });
+    const odd = await fc.sample(ODD[kind], { numRuns: REQUESTS, seed: 1 });
     const seen = { key: 0, none: 0, refused: 0 };
     for (let at = 0; at < odd.length; at += 20) {
       const looks = odd.slice(at, at + 20).map(async ({ target, headers }) => {
@@ -242,14 +242,14 @@ test('a cookie is read as frameworks write it: in quotes, with spaces, commas, J
     await assertKey('cookie', key, '/', [`Cookie: a="b"; sid=${value}; c="d"`]);
 });
 
-test('every cookie that earlier releases accepted is still the same key', () => {
+test('every cookie that earlier releases accepted is still the same key', async () => {
   const released = fc.stringMatching(/^([!#$&-:<-~\t]|%[0-7][0-9A-F]){1,12}$/);
   const check = (value: string): void =>
     assert.deepEqual(
       userKeyOf(KEYS.cookie, { rawHeaders: ['Cookie', `a=b; sid = ${value} ; c=d`] }),
       Buffer.from(decodeURIComponent(value)),
     );
-  fc.assert(fc.property(released, check), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(released, check), { seed: 1, numRuns: 500 });
 });
 
 test('two spellings of a parameter are one user, two parameters are none', async () => {

@@ -93,7 +93,7 @@ test('after any history of changes HAProxy has exactly the last table', async ()
   });
   let table = first;
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 4 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), async (changes) => {
       for (const { slots, owner, isLarge, isForgotten } of changes) {
         const more = isLarge ? Array.from({ length: 3_000 }, (_, n) => (n * 17 + owner) % SLOTS) : [];
         table = withMoved(table, [...slots, ...more], owner);

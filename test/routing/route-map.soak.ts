@@ -118,7 +118,7 @@ test('the map routes, redirects and rewrites every request as a chain of rules d
     backends.push({ service, readyPath: '/ready', servers: [server] });
   }
   const seen = new Set<string>();
-  for (const [index, routing] of fc.sample(routings, { seed: SEED, numRuns: 60 }).entries()) {
+  for (const [index, routing] of (await fc.sample(routings, { seed: SEED, numRuns: 60 })).entries()) {
     await using started = new AsyncDisposableStack();
     const router = started.adopt(await TestRouter.create(), (one) => one.close());
     const [layout, port] = [{ ...routing, backends, ownNames: ['shop-router'] }, await freePort()];
@@ -126,7 +126,7 @@ test('the map routes, redirects and rewrites every request as a chain of rules d
     router.change = (config) => config + ruleChain({ ...layout, generation: '', host: HOST, port, sockets });
     await router.writeFiles(layout, 'first', []);
     await router.start('first');
-    for (const request of fc.sample(requests, { seed: SEED + index, numRuns: 150 })) {
+    for (const request of await fc.sample(requests, { seed: SEED + index, numRuns: 150 })) {
       const [found, expected] = await Promise.all([outcome(router.port, request), outcome(port, request)]);
       assert.deepEqual({ request, routing, outcome: found }, { request, routing, outcome: expected });
       const [status, , body = ''] = found;

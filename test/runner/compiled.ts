@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { bundle, BUNDLE_OPTIONS } from '../../scripts/bundle.js';
 
 /** The files that the program looks up relative to itself. */
-const BESIDE = ['bin/holdfast.js', 'bin/older-node.cjs', 'package.json', 'charts'];
+const BESIDE = ['bin/holdfast.js', 'package.json', 'charts'];
 
 /** @returns the folder, for HOLDFAST_TEST_COMPILED; always the same one, so that compiled code is found again */
 export async function compile(root: string): Promise<string> {

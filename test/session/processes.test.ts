@@ -214,7 +214,7 @@ function closeCode(
       `Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n`,
   );
   const code = new Promise<number>((resolve, reject) => {
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       bytes = Buffer.concat([bytes, chunk]);
       const at = headAt() + 4;
       if (headAt() === -1 || bytes.length < at + 4) return;

@@ -82,7 +82,8 @@ async function released(seed: number, number: number, rollout?: object): Promise
     ['Ready', 'RolledBack'].every((type) => simulation.condition(type)?.status !== 'True');
   // The calm ticks between the faults let the release reach every one of its steps.
   for (let turn = 0; turn < 60 && (turn === 0 || isChanging()); turn += 1) {
-    if (turn < 25) await disturb(simulation, fc.sample(faults, { seed: seed * 100 + turn, numRuns: 4 }));
+    if (turn < 25)
+      await disturb(simulation, await fc.sample(faults, { seed: seed * 100 + turn, numRuns: 4 }));
     for (let calm = 0; calm < 4; calm += 1)
       await disturb(simulation, [{ act: 'round', who: 0, hears: simulation.kinds }, { act: 'tick' }]);
   }

@@ -23,7 +23,7 @@ export async function told(
   const simulation = new Simulation(options);
   simulation.release(FIRST);
   if (seed % 4 !== 0) await simulation.settle();
-  await disturb(simulation, fc.sample(disturbance, { seed, numRuns: steps }));
+  await disturb(simulation, await fc.sample(disturbance, { seed, numRuns: steps }));
   simulation.release(LAST);
   await simulation.settle();
   return simulation;

@@ -11,9 +11,6 @@ const compiled = process.env['HOLDFAST_TEST_COMPILED'];
 /** `bin/holdfast.js`. */
 export const program: string = join(compiled ?? repository, 'bin/holdfast.js');
 
-/** The Node that has run `npm`, which may be as old as Node 20. An installed package has no other. */
-export const machineNode: string = process.env['npm_node_execpath'] ?? process.execPath;
-
 /** A service of `test/fixtures` or `test/session/fixtures`, by its path in `test` without an ending. */
 export function fixture(name: string): string {
   return compiled === undefined

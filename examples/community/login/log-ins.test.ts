@@ -17,9 +17,9 @@ test('nothing is left when the last device has logged out', () => {
   assert.equal(called(undefined, 'laptop'), undefined);
 });
 
-test('a member has ten logins at most, and the newest are kept', () => {
+test('a member has ten logins at most, and the newest are kept', async () => {
   const ids = fc.uniqueArray(fc.string(), { minLength: 1, maxLength: 25 });
-  fc.assert(
+  await fc.assert(
     fc.property(ids, (all) => {
       const kept = all.reduce<readonly LogIn[]>((logIns, id) => loggedIn(logIns, logIn(id)), []);
       assert.deepEqual(

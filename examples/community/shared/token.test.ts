@@ -7,8 +7,8 @@ import { signToken, verifyBearer, verifyToken, type Claims } from './token.ts';
 const KEY = 'a key of thirty-two characters !!';
 const CLAIMS: Claims = { email: 'alice@example.org', session: 's-1', expires: 1_000 };
 
-test('a signed token gives its claims back', () => {
-  fc.assert(
+test('a signed token gives its claims back', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), fc.nat(), (email, session, expires) => {
       const claims = { email, session, expires };
       assert.deepEqual(verifyToken(signToken(claims, KEY), KEY, expires - 1), claims);

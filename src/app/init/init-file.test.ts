@@ -257,8 +257,8 @@ const someFacts = fc.record(
   { requiredKeys: ['folderName', 'files', 'subfolders', 'migrationFolders'] },
 );
 
-test('the generated file is valid, also with every example enabled', () => {
-  fc.assert(
+test('the generated file is valid, also with every example enabled', async () => {
+  await fc.assert(
     fc.property(someFacts, (facts) => {
       const text = initFile(facts);
       parseApp(text, 'holdfast.yaml');

@@ -43,7 +43,7 @@ test('a day of the month and a day of the week are alternatives', () => {
   assert.deepEqual(ticks('0 0 1,31 * *', 'UTC', '2027-02-02T00:00Z', 2), ['03-01T00:00', '03-31T00:00']);
 });
 
-test('the next tick is the first minute at which the local clock matches', () => {
+test('the next tick is the first minute at which the local clock matches', async () => {
   const changes = fc.constantFrom(
     ['Europe/Berlin', '2027-03-28T01:00Z'],
     ['Europe/Berlin', '2027-10-31T01:00Z'],
@@ -51,7 +51,7 @@ test('the next tick is the first minute at which the local clock matches', () =>
     ['Australia/Lord_Howe', '2027-10-02T15:30Z'],
   );
   const [minutes, hours] = [fc.integer({ min: 0, max: 59 }), fc.integer({ min: 2, max: 4 })];
-  fc.assert(
+  await fc.assert(
     fc.property(
       changes,
       minutes,

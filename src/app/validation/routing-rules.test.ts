@@ -16,7 +16,7 @@ function appWith(router: object, routes?: object, web: object = {}): App {
   });
 }
 
-test('routes have one order, whatever the order in the file', () => {
+test('routes have one order, whatever the order in the file', async () => {
   const keys = [
     'a.example/api',
     'a.example/',
@@ -34,7 +34,7 @@ test('routes have one order, whatever the order in the file', () => {
       keys,
     );
   };
-  fc.assert(fc.property(fc.shuffledSubarray(keys, { minLength: keys.length }), isOrdered), { seed: 1 });
+  await fc.assert(fc.property(fc.shuffledSubarray(keys, { minLength: keys.length }), isOrdered), { seed: 1 });
 });
 
 test('a key that is neither a path nor a host with a path is refused', () => {

@@ -138,7 +138,7 @@ const RUNS = { numRuns: inSoak(300, 12) };
 
 test('every route to a time leads to the state of that time, through restores and around gaps', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (given) => {
+    fc.property(steps, async (given) => {
       const story = await Story.of(given);
       const windows = await restorableWindows(await History.read(story.archive));
       for (const { time, rows, isRestorable } of story.moments) {
@@ -158,7 +158,7 @@ test('every route to a time leads to the state of that time, through restores an
 
 test('retention keeps everything that a time in its period needs', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, fc.nat(100), async (given, keep) => {
+    fc.property(steps, fc.nat(100), async (given, keep) => {
       const story = await Story.of(given);
       await applyRetention(await History.read(story.archive), keep, story.now);
       for (const { time, rows, isRestorable } of story.moments)

@@ -14,12 +14,6 @@ const CHUNK_BYTES = 64 * 1024;
 /** None of the keys opens an object. */
 export class WrongKey extends UserError {}
 
-/** @throws UserError on a Node.js without zstd */
-export function requireZstd(): void {
-  if (typeof zlib.createZstdCompress !== 'function')
-    throw new UserError(`backups need Node.js 22.15 or newer for zstd, and this is ${process.versions.node}`);
-}
-
 export function compressed(source: Bytes): AsyncIterable<Buffer> {
   const { ZSTD_c_compressionLevel: level, ZSTD_c_checksumFlag: checksum } = zlib.constants;
   return through(

@@ -18,8 +18,8 @@ test('times are read as people write them', () => {
   assert.deepEqual(to('0-2-4711'), { kind: 'gtid', gtid: '0-2-4711' });
 });
 
-test('any RFC 3339 time is read exactly', () => {
-  fc.assert(
+test('any RFC 3339 time is read exactly', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 4e12 }), fc.integer({ min: -12, max: 14 }), (time, hours) => {
       const zone = `${hours < 0 ? '-' : '+'}${String(Math.abs(hours)).padStart(2, '0')}:00`;
       assert.deepEqual(to(new Date(time + hours * 3_600_000).toISOString().replace('Z', zone)), {

@@ -13,7 +13,7 @@ test('merged metrics are what prom-client writes for the same samples, whatever 
   });
   const part = fc.record({ member: label, own: fc.option(label), value: fc.nat() });
   const parts = fc.uniqueArray(part, { selector: ({ member }) => member, maxLength: 4 });
-  const property = fc.asyncProperty(parts, async (all) => {
+  const property = fc.property(parts, async (all) => {
     const made = all.map(({ member, own, value }, index) => ({
       labels: { index: String(index), member },
       values: samples({ a_total: value, b: -1 - value }, own === null ? {} : { own }),

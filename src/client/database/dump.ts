@@ -142,7 +142,5 @@ export function partialPath(path: string): string {
 function compressorFor(path: string): Transform {
   if (path.endsWith('.gz')) return zlib.createGzip();
   if (!path.endsWith('.zst')) return new PassThrough();
-  if (typeof zlib.createZstdCompress !== 'function')
-    throw new UserError('zstd needs Node.js 22.15 or newer. Use a name that ends in .gz');
   return zlib.createZstdCompress({ params: { [zlib.constants.ZSTD_c_checksumFlag]: 1 } });
 }

@@ -19,8 +19,8 @@ const { data } = fc.letrec((tie) => ({
   map: fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), tie('data'), { noNullPrototype: true }),
 }));
 
-test('a patch turns one object into the other', () => {
-  fc.assert(
+test('a patch turns one object into the other', async () => {
+  await fc.assert(
     fc.property(data, data, (from, to) => {
       assert.deepEqual(merged(from, mergePatchOf(from, to)), to);
     }),

@@ -30,18 +30,18 @@ const bytes = fc
   .map((all) => Buffer.from(all));
 const piece = fc.integer({ min: 1, max: 100 });
 
-test('any output arrives unchanged, with the exit code', () =>
-  fc.assert(
-    fc.asyncProperty(bytes, piece, fc.nat(255), async (input, size, code) => {
+test('any output arrives unchanged, with the exit code', async () =>
+  await fc.assert(
+    fc.property(bytes, piece, fc.nat(255), async (input, size, code) => {
       const result = await run(`cat; echo said >&2; (exit ${code})`, input, size);
       assert.deepEqual(result, { code, stdout: input, stderr: 'said\n' });
     }),
     { seed: 1, numRuns: 40 },
   ));
 
-test('an output that has lost its end has no exit code', () =>
-  fc.assert(
-    fc.asyncProperty(bytes, piece, fc.nat(), async (input, size, lost) => {
+test('an output that has lost its end has no exit code', async () =>
+  await fc.assert(
+    fc.property(bytes, piece, fc.nat(), async (input, size, lost) => {
       assert.equal((await run('cat', input, size, 1 + (lost % (input.length + 20)))).code, undefined);
     }),
     { seed: 1, numRuns: 40 },

@@ -45,9 +45,9 @@ function onMachine(...facts: Parameters<typeof input>): string {
   return String(planJobs(input(...facts)).steps.map(({ kind }) => kind));
 }
 
-test('whatever the clock does, no tick runs twice and none that has passed stays without a run', () => {
+test('whatever the clock does, no tick runs twice and none that has passed stays without a run', async () => {
   const jumps = fc.array(fc.integer({ min: -15 * MINUTE, max: 20 * MINUTE }), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(jumps, (all) => {
       const tickOf = (time: number): number => Math.floor(time / (5 * MINUTE));
       let [now, handledUntil, newest] = [NOW, NOW, tickOf(NOW)];

@@ -103,8 +103,8 @@ test('an acknowledged text hides the warnings about tables that contain it liter
   assert.deepEqual(['.*', 'full', '`a`', 'table cache', 'has no primary key'].map(left), [7, 7, 6, 6, 2]);
 });
 
-test('nothing but a standing warning can be acknowledged', () => {
-  fc.assert(
+test('nothing but a standing warning can be acknowledged', async () => {
+  await fc.assert(
     fc.property(anyStatus, (status) => {
       assert.deepEqual(
         problemsOf({ ...status, acknowledge: ['e', 't'] }),

@@ -16,8 +16,8 @@ const entries: fc.Arbitrary<Symptom[]> = fc
 const partsOf = (problems: readonly Problem[]): string[] =>
   problems.flatMap((one) => [one, ...one.symptoms]).map(({ part }) => part);
 
-test('every problem appears exactly once, as a cause or as a symptom', () => {
-  fc.assert(
+test('every problem appears exactly once, as a cause or as a symptom', async () => {
+  await fc.assert(
     fc.property(entries, (all) => {
       assert.deepEqual(partsOf(orderProblems(all)).toSorted(), all.map(({ part }) => part).toSorted());
     }),
@@ -25,16 +25,16 @@ test('every problem appears exactly once, as a cause or as a symptom', () => {
   );
 });
 
-test('the kind of the first problem does not depend on the order in which they were found', () => {
+test('the kind of the first problem does not depend on the order in which they were found', async () => {
   const first = (all: readonly Symptom[]): string | undefined => orderProblems(all)[0]?.kind;
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (all) => assert.equal(first(all), first(all.toReversed()))),
     RUNS,
   );
 });
 
-test('standing warnings move no other problem', () => {
-  fc.assert(
+test('standing warnings move no other problem', async () => {
+  await fc.assert(
     fc.property(entries, (all) => {
       const others = partsOf(orderProblems(all.filter(({ kind }) => kind !== 'standing')));
       assert.deepEqual(partsOf(orderProblems(all)).slice(0, others.length), others);
@@ -43,8 +43,8 @@ test('standing warnings move no other problem', () => {
   );
 });
 
-test('a failure is a symptom only of a failure, and of none elsewhere if it has its own cause', () => {
-  fc.assert(
+test('a failure is a symptom only of a failure, and of none elsewhere if it has its own cause', async () => {
+  await fc.assert(
     fc.property(entries, (all) => {
       for (const cause of orderProblems(all))
         for (const { severity, hasOwnCause, scope } of cause.symptoms) {

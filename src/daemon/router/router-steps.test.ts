@@ -267,12 +267,12 @@ test('without stateful services no stick tables are shared', () => {
   assert.deepEqual(planRouter(view({}, { structure: stateless, peers }), running({})), []);
 });
 
-test('server ids are the same on every router and within HAProxy’s range', () => {
+test('server ids are the same on every router and within HAProxy’s range', async () => {
   assert.equal(
     serverId('4b5c8f9e-7e0a-4c58-9c2f-0d6a7a6b3c11'),
     serverId('4b5c8f9e-7e0a-4c58-9c2f-0d6a7a6b3c11'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uuid(), (uid) => {
       const id = serverId(uid);
       return Number.isInteger(id) && id >= 1 && id < 2 ** 31 - 1;
@@ -311,8 +311,8 @@ function applied(before: readonly ObservedServer[], done: readonly RouterStep[])
   return [...after.values()];
 }
 
-test('executing a plan leaves nothing to do, from any starting state', () => {
-  fc.assert(
+test('executing a plan leaves nothing to do, from any starting state', async () => {
+  await fc.assert(
     fc.property(endpoints, endpoints, fc.constantFrom('login', 'web'), (had, has, service) => {
       const before = {
         endpoints: { [service]: has },

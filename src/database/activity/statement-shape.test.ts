@@ -11,7 +11,7 @@ test('statements that differ only in their values have one shape', () => {
   );
 });
 
-test('no value is shown, whatever precedes it and wherever the statement is truncated', () => {
+test('no value is shown, whatever precedes it and wherever the statement is truncated', async () => {
   const before = fc.constantFrom(
     '',
     "/* user's list */",
@@ -21,7 +21,7 @@ test('no value is shown, whatever precedes it and wherever the statement is trun
     '"it\'s",',
     "'/*',",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(before, fc.string(), fc.nat(), (first, text, cut) => {
       const sql = `SELECT ${first} 1 FROM m WHERE token = ${escape(`${text}\nhunter`)} /* hunter */`;
       for (const seen of [sql, sql.slice(0, sql.length - (cut % 20))])

@@ -97,7 +97,9 @@ function pauseFor({ topology }: Generation, facts: PhaseFacts): number {
  * former primary that has yet to learn of its successor would stay behind in the cluster, and acknowledge writes that are then lost.
  */
 export function allDesire(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
-  return others.every((state) => state?.wanted === topology && state.role !== 'primary' && state.galera?.isSynced !== false);
+  return others.every(
+    (state) => state?.wanted === topology && state.role !== 'primary' && state.galera?.isSynced !== false,
+  );
 }
 
 /**

@@ -30,9 +30,9 @@ function dataWith(files: readonly (readonly string[])[], torn = 0): string {
   return data;
 }
 
-test('events are the same however their stream is cut', () => {
+test('events are the same however their stream is cut', async () => {
   const bytes = Buffer.concat([transaction(1, 'a'), transaction(2, 'b'.repeat(100))]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(bytes.length)), (places) => {
       const cuts = [0, ...places.toSorted((a, b) => a - b)];
       const splitter = new EventSplitter();
@@ -43,12 +43,12 @@ test('events are the same however their stream is cut', () => {
   );
 });
 
-test('a large row is passed on in fragments, and has the fingerprint that it would have in one piece', () => {
+test('a large row is passed on in fragments, and has the fingerprint that it would have in one piece', async () => {
   const row = 'large'.repeat(200_000);
   const bytes = Buffer.concat([transaction(1, row), transaction(2, 'b')]);
   const prints = [row, 'b'].map((one) => createHash('sha256').update(one).digest('hex').slice(0, 16));
   const nearEnd = fc.nat(250).map((distance) => bytes.length - distance);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(bytes.length), nearEnd)), (places) => {
       const regular = Array.from({ length: 20 }, (_, index) => index * 100_000);
       const cuts = [...regular, ...places].toSorted((a, b) => a - b);
@@ -71,7 +71,7 @@ test('a scan continues at any position, across files and crashes, and stops at i
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(files, fc.nat(150), fc.nat(), fc.nat(), async (rows, torn, one, other) => {
+    fc.property(files, fc.nat(150), fc.nat(), fc.nat(), async (rows, torn, one, other) => {
       const all = rows.flat();
       const [from = 0, to = 0] = [one, other].map((n) => n % (all.length + 1)).toSorted((a, b) => a - b);
       const data = dataWith(rows, torn);

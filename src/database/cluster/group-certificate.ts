@@ -56,7 +56,7 @@ export function makeGroupCertificate(): string {
   const signature = element(BIT_STRING, Buffer.from([0]), sign('sha256', content, privateKey));
   const certificate = element(SEQUENCE, content, algorithm, signature).toString('base64');
   const lines = certificate.match(/.{1,64}/g) ?? [];
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
   return `${key}-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
 }
 

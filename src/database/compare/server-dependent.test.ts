@@ -76,8 +76,8 @@ function written(
   return isLower ? sql.toLowerCase() : sql;
 }
 
-test('ordinary changes are safe, in any combination and spelling', () => {
-  fc.assert(
+test('ordinary changes are safe, in any combination and spelling', async () => {
+  await fc.assert(
     fc.property(others, disguise, (clauses, how) => {
       assert.equal(whyServerDependent(written(clauses, how)), undefined);
     }),
@@ -85,8 +85,8 @@ test('ordinary changes are safe, in any combination and spelling', () => {
   );
 });
 
-test('a dependent clause is found among any others, in any spelling', () => {
-  fc.assert(
+test('a dependent clause is found among any others, in any spelling', async () => {
+  await fc.assert(
     fc.property(others, fc.constantFrom(...dependent), others, disguise, (...[before, one, after, how]) => {
       const [clause, cause, reason] = one;
       const found = whyServerDependent(written([...before, clause, ...after], how));
@@ -97,9 +97,9 @@ test('a dependent clause is found among any others, in any spelling', () => {
   );
 });
 
-test('any quoted name of a schema and a table is returned as it is', () => {
+test('any quoted name of a schema and a table is returned as it is', async () => {
   const name = fc.string({ minLength: 1, unit: fc.constantFrom(...'a$é`"\'.,( /*#-'.split('')) });
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, fc.constantFrom('`', '"'), (schema, table, quote) => {
       const quoted = [schema, table].map((text) => quote + text.replaceAll(quote, quote + quote) + quote);
       const found = whyServerDependent(`ALTER TABLE IF EXISTS ${quoted.join('.')} WAIT 5 ADD id SERIAL`);
@@ -110,9 +110,9 @@ test('any quoted name of a schema and a table is returned as it is', () => {
   assert.deepEqual(whyServerDependent('ALTER ONLINE IGNORE TABLE $a$1 FORCE')?.table, { name: '$a$1' });
 });
 
-test('any text is classified', () => {
+test('any text is classified', async () => {
   const pieces = fc.constantFrom(...'( ) , \' " ` \\ /*! */ . ADD DEFAULT AS STORED SET FOR a'.split(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces), (words) => {
       assert.doesNotThrow(() => whyServerDependent(`ALTER TABLE ${words.join(' ')}`));
     }),

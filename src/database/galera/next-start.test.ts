@@ -67,7 +67,7 @@ test('servers clone one at a time, so that the next one has another donor', () =
   assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'clone', from: 'b', isRedundant: false });
 });
 
-test('exactly one of the waiting members goes next, whatever their volumes hold, and a join goes before a clone', () => {
+test('exactly one of the waiting members goes next, whatever their volumes hold, and a join goes before a clone', async () => {
   const volumes = {
     recent: { uuid: CLUSTER, seqno: 70 },
     old: { uuid: CLUSTER, seqno: 7 },
@@ -75,7 +75,7 @@ test('exactly one of the waiting members goes next, whatever their volumes hold,
     empty: null,
   };
   const order = ['a', 'b', 'c', 'd', 'e'];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.constantFrom(...Object.values(volumes)), { minLength: 1, maxLength: 4 }),
       (positions) => {
@@ -200,9 +200,9 @@ test('a running server continues without those that have stopped, if it has ever
   assert.equal(next([standing('a', 10), alone, standing('c', 7)]).kind, 'wait', 'it has not ended yet');
 });
 
-test('after all servers have stopped, exactly one bootstraps, and it is the most advanced', () => {
+test('after all servers have stopped, exactly one bootstraps, and it is the most advanced', async () => {
   const seqno = fc.integer({ min: 5, max: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(seqno, seqno, seqno, fc.constantFrom(null, ...ORDER), (a, b, c, primary) => {
       const all = [standing('a', a), standing('b', b), standing('c', c)];
       const begin = all.filter(

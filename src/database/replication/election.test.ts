@@ -33,7 +33,7 @@ function winner(reports: readonly (DataReport | undefined)[], lease: Partial<Dat
   return result.kind === 'begin' ? `new ${result.id}` : result.id;
 }
 
-test('with one bad volume the winner has every acknowledged write, and no operator is needed', () => {
+test('with one bad volume the winner has every acknowledged write, and no operator is needed', async () => {
   const sequence = fc.integer({ min: 0, max: 60 });
   const bad = fc.oneof(
     fc.constant(EMPTY),
@@ -42,7 +42,7 @@ test('with one bad volume the winner has every acknowledged write, and no operat
     fc.constant(at(61, { damage: 'a page' })),
     fc.constant<DataReport>({ hasData: true, history: 'h', damage: 'no start', position: null }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.tuple(bad, fc.nat(2), sequence, fc.nat(3), fc.boolean()),
       ([spoiled, index, third, tail, isNamed]) => {

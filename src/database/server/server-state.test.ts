@@ -22,8 +22,8 @@ test('a server that never ran is due for a start, and one that has died again is
 /** The duration of each run after its first response, if it responds. */
 const lives = fc.array(fc.option(fc.nat(2 * STABLE_AFTER), { nil: undefined }), { maxLength: 30 });
 
-test('a server is always restarted: at once after a stable run, and otherwise with a bounded backoff', () => {
-  fc.assert(
+test('a server is always restarted: at once after a stable run, and otherwise with a bounded backoff', async () => {
+  await fc.assert(
     fc.property(lives, (lasted) => {
       let [now, failures, before] = [0, 0, 0];
       for (const time of lasted) {

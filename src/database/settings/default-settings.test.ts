@@ -25,13 +25,13 @@ test("the I/O capacity follows the memory, and yields to the file's values", () 
   });
 });
 
-test('a server that follows changes ends like one that started with the result, and nothing else is set', () => {
+test('a server that follows changes ends like one that started with the result, and nothing else is set', async () => {
   const settings = fc.dictionary(
-    fc.constantFrom('max_connections', 'wait_timeout', 'sql_mode'),
+    fc.constantFrom<string>('max_connections', 'wait_timeout', 'sql_mode'),
     fc.constantFrom('100', '200', ''),
   );
   const atStart = (given: object): object => ({ max_connections: '500', ...given });
-  fc.assert(
+  await fc.assert(
     fc.property(settings, settings, (before, after) => {
       const server = new Map(Object.entries(atStart(before)));
       for (const [name, value] of settingChanges(before, after)) {

@@ -9,9 +9,9 @@ test('sizes, switches and defaults are written as SQL takes them', () => {
   assert.equal(setGlobalSql(['userstat', undefined]), 'SET GLOBAL `userstat` = DEFAULT');
 });
 
-test('any value stays one literal in SQL, and one quoted value in an option file', () => {
+test('any value stays one literal in SQL, and one quoted value in an option file', async () => {
   const unit = fc.constantFrom('"', "'", '\\', '#', ';', '\n', ' ', '1', 'M', 'é', '-');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (value) => {
       assert.match(setGlobalSql(['x', value]), /^SET GLOBAL `x` = (?:-?\d+|_utf8mb4 x'[0-9a-f]*')$/);
       assert.match(initFileSql({ x: value }).join(''), /^[A-Z ;]+ _utf8mb4 x'[0-9a-f]+'; END$/);

@@ -20,9 +20,9 @@ test('the redo log is half of the buffer pool, within a tenth of the volume and 
   );
 });
 
-test('it grows only into a quarter of the free space, and keeps its size as the volume fills', () => {
+test('it grows only into a quarter of the free space, and keeps its size as the volume fills', async () => {
   const bytes = fc.nat(100_000).map((mebibytes) => mebibytes * MIB);
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, bytes, bytes, (memory, used, free, later) => {
       const size = used + free;
       const first = redoLogSize(memory, { size, free }, SMALLEST_REDO_LOG);

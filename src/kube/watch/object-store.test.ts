@@ -35,12 +35,12 @@ test('a full list notifies listeners of the differences only', () => {
   assert.deepEqual(notified, ['shop/a=gone', 'shop/c=2', 'shop/d=1']);
 });
 
-test('a listener that replays the notifications ends up with the same objects', () => {
+test('a listener that replays the notifications ends up with the same objects', async () => {
   const version = fc.integer({ min: 1, max: 3 }).map(String);
   const list = fc.uniqueArray(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), version), {
     selector: ([name]) => name,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(list), (lists) => {
       const store = new ObjectStore<KubeObject>(() => assert.fail());
       const copy = new Map<string, KubeObject>();

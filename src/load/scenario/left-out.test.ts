@@ -101,7 +101,7 @@ test('each entry of a HAR is replayed, or counted under its reason', () => {
   }
 });
 
-test('the order of the entries changes nothing, and cached ones do not shorten the pause', () => {
+test('the order of the entries changes nothing, and cached ones do not shorten the pause', async () => {
   const logIn = { request: { method: 'POST' }, response: headers({ 'Set-Cookie': 'sid=1' }) };
   const cached = [1, 2, 3].map((second) => entry('/a.js', second, { _fromCache: 'disk' }));
   const entries = [PAGE, ...cached, entry('/login', 10, logIn), entry('/items', 20)];
@@ -109,7 +109,7 @@ test('the order of the entries changes nothing, and cached ones do not shorten t
     const { start, steps, users } = har(shuffled);
     assert.deepEqual([pathsOf(start), pathsOf(steps), users.think], [['/', '/login'], ['/items'], 10_000]);
   };
-  fc.assert(fc.property(fc.shuffledSubarray(entries, { minLength: entries.length }), check), {
+  await fc.assert(fc.property(fc.shuffledSubarray(entries, { minLength: entries.length }), check), {
     seed: 1,
     numRuns: 30,
   });

@@ -19,12 +19,12 @@ test('every up section is read, with its original line numbers', () => {
   assert.equal(readUpSections(text).text, expected);
 });
 
-test('from any mixture of sections exactly the up lines remain', () => {
+test('from any mixture of sections exactly the up lines remain', async () => {
   const section = fc.record({
     isUp: fc.boolean(),
     lines: fc.array(fc.constantFrom('SELECT 1;', '', '-- x')),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(section), (sections) => {
       const all = [{ isUp: true, lines: [] as string[] }, ...sections];
       const text = all.map(({ isUp, lines }) => [isUp ? '-- migrate:up' : '-- migrate:down', ...lines]);

@@ -33,10 +33,10 @@ test('nothing else of a flyway.conf is kept', () => {
   assert.deepEqual(readPlaceholders(text).settings, ['flyway.placeholders.a=1']);
 });
 
-test('text without a placeholder is never changed', () => {
+test('text without a placeholder is never changed', async () => {
   const settings = readPlaceholders('flyway.placeholders.a=1');
   const plain = fc
     .string({ unit: fc.constantFrom('$', '{', '}', 'a', ' ') })
     .filter((text) => !/\$\{[^}]*\}/.test(text));
-  fc.assert(fc.property(plain, (text) => assert.equal(replacePlaceholders(text, settings).text, text)));
+  await fc.assert(fc.property(plain, (text) => assert.equal(replacePlaceholders(text, settings).text, text)));
 });

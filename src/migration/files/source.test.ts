@@ -50,10 +50,10 @@ test('files are ordered by the numbers of their versions', () => {
   );
 });
 
-test('the order of versions is total', () => {
+test('the order of versions is total', async () => {
   const numbers = fc.array(fc.nat(20), { minLength: 1, maxLength: 3 }).map((parts) => parts.join('.'));
   const version = fc.oneof(numbers, fc.constantFrom('R:a', 'R:b'));
-  fc.assert(
+  await fc.assert(
     fc.property(version, version, version, (a, b, c) => {
       assert.equal(Math.sign(compareVersions(a, b)), -Math.sign(compareVersions(b, a)) + 0);
       if (compareVersions(a, b) <= 0 && compareVersions(b, c) <= 0) assert.ok(compareVersions(a, c) <= 0);

@@ -47,7 +47,7 @@ const part = fc.record({ sql: statement, before: filler, delimiter: fc.constantF
 
 test('any bytes in strings survive, with the right lines, however the file arrives in chunks', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(part), fc.integer({ min: 1, max: 60 }), async (parts, size) => {
+    fc.property(fc.array(part), fc.integer({ min: 1, max: 60 }), async (parts, size) => {
       let text = '';
       const expected = parts.map(({ sql, before, delimiter }) => {
         text += `\nDELIMITER ${delimiter}\r\n${before}`;
@@ -66,7 +66,7 @@ test('any bytes in strings survive, with the right lines, however the file arriv
 
 test('a file that is cut off inside a statement is rejected', async () => {
   await fc.assert(
-    fc.asyncProperty(statement, fc.nat(), (sql, cut) =>
+    fc.property(statement, fc.nat(), (sql, cut) =>
       assert.rejects(split([`SET a = 1;\n${sql.slice(0, 1 + (cut % sql.length))}`]), {
         line: 2,
         message: /cut off/,

@@ -47,7 +47,7 @@ test('rows, strings and comments are never rewritten', async () => {
   );
   const text = fc.array(bait).map((parts) => `'${parts.join('')}'`);
   await fc.assert(
-    fc.asyncProperty(text, async (value) => {
+    fc.property(text, async (value) => {
       const statements = [
         `INSERT INTO t VALUES (${value})`,
         `CREATE TABLE t (a TEXT DEFAULT ${value}) COMMENT ${value} /* COLLATE utf8mb4_0900_ai_ci */`,

@@ -121,8 +121,8 @@ const place = fc.constantFrom(
   (text: string) => `a = '2024-01-01${escaped(text)}'`,
 );
 
-test('no secret gets through, wherever it is', () => {
-  fc.assert(
+test('no secret gets through, wherever it is', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(secret, place), { minLength: 1, maxLength: 6 }), (secrets) => {
       const conditions = secrets.map(([text, at]) => at(text)).join(' AND ');
       const pieces = normalise(`SELECT b FROM t WHERE ${conditions}`, reading) ?? [];
@@ -138,24 +138,24 @@ test('no secret gets through, wherever it is', () => {
   );
 });
 
-test('any string is replaced by one of a few forms', () => {
+test('any string is replaced by one of a few forms', async () => {
   const forms =
     /^(?:%?x*%?|1+|1\.10*|\{\}|\[\]|\$\.x|2020-01-20(?:[ T]03:14:08(?:\.1?2?3?4?5?6?)?(?:Z|\+00:00)?)?|03:14:08|0{8}-0{4}-4000-8000-0{11}1)$/;
   const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.json(), fc.uuid(), fc.date().map(String));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       assert.match(String(syntheticText(text, new Map()).parameter.value), forms);
     }),
   );
 });
 
-test('any number is replaced by one of a few values', () => {
+test('any number is replaced by one of a few values', async () => {
   const numbers = fc.oneof(
     fc.nat().map(String),
     fc.bigInt({ min: 0n }).map(String),
     fc.double({ min: 0, noNaN: true }).map(String),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, (text) => {
       assert.match(String(syntheticNumber(text).parameter.value), /^(?:0|1|1\.10*|1e0)$/);
     }),

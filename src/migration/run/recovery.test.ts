@@ -66,8 +66,8 @@ test("a schema that matches neither stops the run, with each object's expected a
   );
 });
 
-test('a statement that leaves no trace or does several things is never judged by the schema', () => {
-  fc.assert(
+test('a statement that leaves no trace or does several things is never judged by the schema', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom('before', 'after', 'other'),
       fc.constantFrom('before', 'after'),

@@ -8,9 +8,9 @@ test('lines that are in only one text are marked, with their context', () => {
   assert.deepEqual(lineDifference('a\nb', 'a\nb'), []);
 });
 
-test('either text can be made from the other and the difference', () => {
+test('either text can be made from the other and the difference', async () => {
   const text = array(constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 12 });
-  check(
+  await check(
     property(text, text, (before, after) => {
       const lines = lineDifference(before.join('\n'), after.join('\n'), Number.POSITIVE_INFINITY);
       const side = (mark: string): string[] =>

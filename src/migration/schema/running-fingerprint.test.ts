@@ -10,8 +10,8 @@ const schemas = fc
   .array(fc.tuple(names, fc.string({ unit: 'binary', maxLength: 2 })))
   .map((all) => new Map(all));
 
-test('after any changes, it equals the fingerprint of the whole schema', () => {
-  fc.assert(
+test('after any changes, it equals the fingerprint of the whole schema', async () => {
+  await fc.assert(
     fc.property(schemas, fc.array(schemas), (first, later) => {
       const running = new RunningFingerprint(first);
       let known = first;

@@ -177,8 +177,8 @@ const piece = fc.oneof(
 );
 const statement = fc.array(piece).map((pieces) => `SELECT ${pieces.join(' ')} x`);
 
-test('statements made of any strings, names and comments come out as they went in', () => {
-  fc.assert(
+test('statements made of any strings, names and comments come out as they went in', async () => {
+  await fc.assert(
     fc.property(fc.array(statement), fc.constantFrom(';', '//', '$$', ';;'), (statements, delimiter) => {
       const inside = statements.every((sql) => !sql.replaceAll(/['"`][^]*?['"`]/g, '').includes(delimiter));
       fc.pre(inside || delimiter === ';');
@@ -218,8 +218,8 @@ const heads = fc.constantFrom(
   '/*!50003 CREATE*/ /*!50017 DEFINER=`a`@`%`*/ /*!50003 TRIGGER t BEFORE INSERT ON x FOR EACH ROW',
 );
 
-test('a body of any depth stays whole, with DELIMITER and without', () => {
-  fc.assert(
+test('a body of any depth stays whole, with DELIMITER and without', async () => {
+  await fc.assert(
     fc.property(heads, block.many, (head, text) => {
       const sql = `${head} BEGIN ${text} END${head.startsWith('/*') ? ' */' : ''}`;
       assert.deepEqual(split(`${sql};\nSELECT 2;`), [sql, 'SELECT 2']);
@@ -228,11 +228,11 @@ test('a body of any depth stays whole, with DELIMITER and without', () => {
   );
 });
 
-test('no text makes the splitter throw, and nothing of a statement is lost or invented', () => {
+test('no text makes the splitter throw, and nothing of a statement is lost or invented', async () => {
   const anything = fc.string({
     unit: fc.constantFrom("'", '"', '`', ';', '/', '*', '!', '-', '#', '\n', ' ', '\\', 'a'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (text) => {
       let from = 0;
       for (const { sql } of splitStatements(text).statements) {

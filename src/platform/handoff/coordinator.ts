@@ -206,10 +206,11 @@ export class HandoffCoordinator {
 
   async #moveBatch(order: HandoffStep, active: ReplicatedTable): Promise<PreEncodedTable> {
     const { service, from, to } = order;
+    const token = await this.#platform.token(service);
     // Requests for these slots are blocked from here on, so the most likely next table is computed while the instances
     // work.
     const [slots, expected] = await Promise.all([
-      requestHandoff(from.url, await this.#platform.token(service), order),
+      requestHandoff(from.url, token, order),
       setImmediate().then(() => this.#encode(tableAfterHandoff(active, order, order.slots))),
     ]);
     this.#postponed.note(service, order.slots, slots);

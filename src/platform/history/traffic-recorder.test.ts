@@ -54,7 +54,7 @@ test('only the last hour is kept, and a removed service is forgotten with it', (
   assert.deepEqual(recorder.traffic(at(400) + HISTORY_SPAN).times, []);
 });
 
-test('whatever the clock and the counters do, times are successive and no rate is negative', () => {
+test('whatever the clock and the counters do, times are successive and no rate is negative', async () => {
   const reading = fc.tuple(fc.integer({ min: -15_000, max: 25_000 }), fc.nat(1_000), fc.nat(10));
   const property = fc.property(fc.array(reading, { minLength: 30 }), (readings) => {
     const recorder = new TrafficRecorder();
@@ -68,7 +68,7 @@ test('whatever the clock and the counters do, times are successive and no rate i
       assert.ok([...requests, ...errors].every((rate) => rate === null || (rate >= 0 && rate < Infinity)));
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 function router(first: number, requests: readonly number[], latency: number, sessions: number): Traffic {

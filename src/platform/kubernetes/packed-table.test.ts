@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { withPackedTable } from './packed-table.ts';
 
-test('a ConfigMap with a packed table reads and serializes as before, whatever its text', () => {
+test('a ConfigMap with a packed table reads and serializes as before, whatever its text', async () => {
   const text = fc.string({ unit: 'grapheme' });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({ table: text, history: text }, { requiredKeys: [], noNullPrototype: true }),
       (data) => {

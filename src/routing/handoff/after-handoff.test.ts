@@ -41,8 +41,8 @@ const place = fc.nat(MEMBERS.length - 1);
 const slots = fc.uniqueArray(fc.nat(7), { minLength: 1 });
 const order = fc.record({ to: place, as: fc.constantFrom('owner', 'second'), slots });
 
-test('the table after a handoff equals one built from the resulting assignment', () => {
-  fc.assert(
+test('the table after a handoff equals one built from the resulting assignment', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(place, place), { maxLength: 8 }),
       fc.array(order, { minLength: 1, maxLength: 6 }),

@@ -43,13 +43,13 @@ function anyTable(instances: number, epochs: number, seed: number): ReplicatedTa
   };
 }
 
-test('a table survives encoding and decoding', () => {
+test('a table survives encoding and decoding', async () => {
   const table = fc.tuple(
     fc.integer({ min: 1, max: 300 }),
     fc.integer({ min: 1, max: 2 ** 32 - 1 }),
     fc.nat(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(table, ([instances, epochs, seed]) => {
       const before = anyTable(instances, epochs, seed);
       const text = JSON.stringify(encodeCompact(before));

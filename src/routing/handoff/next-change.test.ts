@@ -321,13 +321,13 @@ test('with no instance left the table stays', () => {
   assert.equal(nextChange(situation(table, new Map()))?.kind, undefined);
 });
 
-test('after any history the table settles, with even shares and backup owners', () => {
+test('after any history the table settles, with even shares and backup owners', async () => {
   const event = fc.record({
     kind: fc.constantFrom('add', 'leave', 'die', 'fall silent'),
     pick: fc.nat(100),
     settled: fc.nat(12),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 5 }), fc.integer({ min: 1, max: 6 }), (events, first) => {
       const all = members(...Array.from({ length: first }, (_, n) => `i${n}`));
       let { table } = settle(undefined, all);

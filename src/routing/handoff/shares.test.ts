@@ -26,9 +26,9 @@ test('unowned slots are assigned evenly, first to the members that own fewer', (
   assert.ok(!draft.owners.includes(NOBODY));
 });
 
-test('moves end with even shares, and no slot moves unnecessarily', () => {
+test('moves end with even shares, and no slot moves unnecessarily', async () => {
   const sizes = fc.array(fc.nat(100), { minLength: 2, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.integer({ min: 2_001, max: 22_000 }), fc.nat(4), (weights, atATime, leaver) => {
       const draft = draftFor(weights.length);
       const sum = weights.reduce((total, weight) => total + weight + 1, 0);

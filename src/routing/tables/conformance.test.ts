@@ -191,8 +191,8 @@ const names = (count: number): string[] => Array.from({ length: count }, (_, n) 
 for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_TABLES, MakeTable][]) {
   describe(name, () => {
     for (const [kind, weight] of Object.entries(weights)) {
-      test(`with ${kind} weights it stays within its bounds through any history`, () => {
-        fc.assert(
+      test(`with ${kind} weights it stays within its bounds through any history`, async () => {
+        await fc.assert(
           fc.property(steps(weight), (history) => checkHistory(make, BOUNDS[name], history)),
           { numRuns: HISTORIES, seed: SEED, endOnFailure: true },
         );
@@ -290,9 +290,9 @@ test('when a slot’s owner is removed in rendezvous, its second choice gets the
   }
 });
 
-test('the suite catches a table that is rebuilt from scratch, one that ignores a weight, and one that depends on order', () => {
-  const fails = (make: MakeTable, bounds: Bounds, kind: keyof typeof weights): void =>
-    assert.throws(() =>
+test('the suite catches a table that is rebuilt from scratch, one that ignores a weight, and one that depends on order', async () => {
+  const fails = (make: MakeTable, bounds: Bounds, kind: keyof typeof weights): Promise<void> =>
+    assert.rejects(
       fc.assert(
         fc.property(steps(weights[kind]), (history) => checkHistory(make, bounds, history)),
         { numRuns: 5, seed: SEED, endOnFailure: true },
@@ -307,7 +307,7 @@ test('the suite catches a table that is rebuilt from scratch, one that ignores a
     const renamed = rendezvous(previous, service, equallyWeighted(ids.map((_, n) => `login-${n}`)));
     return { ...renamed, owners: renamed.owners.map((owner) => ids[Number(owner.slice(6))] ?? '') };
   };
-  fails(anew, BOUNDS.steady, 'equal');
-  fails(unweighted, BOUNDS.rendezvous, 'different');
-  fails(asGiven, BOUNDS.rendezvous, 'equal');
+  await fails(anew, BOUNDS.steady, 'equal');
+  await fails(unweighted, BOUNDS.rendezvous, 'different');
+  await fails(asGiven, BOUNDS.rendezvous, 'equal');
 });

@@ -27,8 +27,8 @@ function agrees(make: typeof rendezvousTable, history: readonly (readonly number
   }
 }
 
-test('a table derived from the active one equals one built from scratch, after any change of members or weights', () => {
-  fc.assert(
+test('a table derived from the active one equals one built from scratch, after any change of members or weights', async () => {
+  await fc.assert(
     fc.property(histories, (history) => agrees(rendezvousTable, history)),
     { numRuns: inSoak(120, 4), seed: 7, endOnFailure: true },
   );

@@ -73,8 +73,8 @@ const weighted = fc.uniqueArray(fc.record({ id: ids, weight: fc.integer({ min: 1
 const equal = fc.uniqueArray(ids, { minLength: 1, maxLength: 9 }).map(equallyWeighted);
 
 for (const [kind, members] of Object.entries({ equal, different: weighted })) {
-  test(`with ${kind} weights every share is exact after any history, by the fewest moves`, () => {
-    fc.assert(
+  test(`with ${kind} weights every share is exact after any history, by the fewest moves`, async () => {
+    await fc.assert(
       fc.property(fc.array(members, { minLength: 2, maxLength: 10 }), (history) => {
         assert.deepEqual(violationsOfHistory(steadyTable, history), []);
       }),
@@ -94,9 +94,9 @@ test('each member has one range in the first table, and a new member gets at mos
   assert.ok(stretches(steadyTable(before, 'login', equallyWeighted(names(6)))) <= 5 + 5);
 });
 
-test('the table stays in few ranges however often instances come and go', () => {
+test('the table stays in few ranges however often instances come and go', async () => {
   const counts = fc.array(fc.integer({ min: 1, max: 10 }), { minLength: 30, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(counts, fc.boolean(), (history, isReplaced) => {
       let table: OwnerTable | undefined;
       history.forEach((count, n) => {

@@ -4,9 +4,9 @@ import * as fc from 'fast-check';
 import { SLOTS } from '../../protocol/slot.ts';
 import { SlotSet } from './slot-set.ts';
 
-test('it contains what was added and not deleted', () => {
+test('it contains what was added and not deleted', async () => {
   const change = fc.record({ slot: fc.integer({ min: 0, max: SLOTS - 1 }), isAdded: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change), (changes) => {
       const [slots, expected] = [new SlotSet(), new Set<number>()];
       for (const { slot, isAdded } of changes) {

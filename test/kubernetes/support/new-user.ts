@@ -13,7 +13,7 @@ import { buildImages, startCluster, type ClusterOptions, type TestCluster } from
 import { removeNamespace } from './remove-namespace.ts';
 
 export const BASE = 'localhost/holdfast-test/debian:12';
-export const NODE = 'localhost/holdfast-test/node:24';
+export const NODE = 'localhost/holdfast-test/node:26';
 export const CACHE = cacheFolder(process.env);
 
 /** Programs that stand in for the user's: Buildah with this machine's package sources, and the loading of kind. */

@@ -44,8 +44,9 @@ export interface ProcessStory {
 
 /** @throws with the controllers' log, when a promise is broken */
 export async function processStory(seed: number, faults: number): Promise<ProcessStory> {
+  const releases = await fc.sample(release, { seed, numRuns: 8 });
   using time = new VirtualTime();
-  const story = new Story(time, seed);
+  const story = new Story(time, seed, releases);
   try {
     await story.run(faults);
     return story;
@@ -66,10 +67,10 @@ class Story implements ProcessStory {
   readonly #pods: readonly ControllerPod[];
   readonly #releases: readonly Release[];
 
-  constructor(time: VirtualTime, seed: number) {
+  constructor(time: VirtualTime, seed: number, releases: readonly Release[]) {
     this.#time = time;
     this.#random = randomFrom(seed);
-    this.#releases = fc.sample(release, { seed, numRuns: 8 });
+    this.#releases = releases;
     this.#watches = new SimulatedWatches(this.cluster.api, time);
     const around = {
       time,

@@ -390,9 +390,11 @@ test("variables are interpolated by Compose's rules", () => {
   );
 });
 
-test('quoted words are split into the same words', () => {
+test('quoted words are split into the same words', async () => {
   const words = fc.array(fc.string());
-  fc.assert(fc.property(words, (all) => assert.deepEqual(splitWords(all.map(shellWord).join(' ')), all)));
+  await fc.assert(
+    fc.property(words, (all) => assert.deepEqual(splitWords(all.map(shellWord).join(' ')), all)),
+  );
 });
 
 test('no other database leads to the live one', async () => {
@@ -638,7 +640,7 @@ test('whatever the Compose file says, the result is valid', async () => {
     dockerfiles: new Map(),
   };
   await fc.assert(
-    fc.asyncProperty(fc.dictionary(name, someService, { maxKeys: 3 }), async (services) => {
+    fc.property(fc.dictionary(name, someService, { maxKeys: 3 }), async (services) => {
       const read = async (path: string): Promise<string | undefined> =>
         path === 'compose.yaml' ? JSON.stringify({ services }) : undefined;
       const loaded = await loadProject({ folder: '/shop', shell: {}, read });

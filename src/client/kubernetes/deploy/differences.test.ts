@@ -25,8 +25,8 @@ test('named list items are compared by name, others by position', () => {
   assert.deepEqual(differences([1, 2], [1, 3], all), [{ path: '1', before: '2', after: '3' }]);
 });
 
-test('a value has no difference from itself', () => {
-  fc.assert(fc.property(fc.jsonValue(), (value) => differences(value, value, all).length === 0));
+test('a value has no difference from itself', async () => {
+  await fc.assert(fc.property(fc.jsonValue(), (value) => differences(value, value, all).length === 0));
 });
 
 test('a value that may be a secret is not shown', () => {

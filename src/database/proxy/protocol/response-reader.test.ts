@@ -40,8 +40,8 @@ const anyResponse = fc.record({
   fails: fc.boolean(),
 });
 
-test('responses are told apart wherever the bytes are cut', () => {
-  fc.assert(
+test('responses are told apart wherever the bytes are cut', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyResponse, { minLength: 1, maxLength: 3 }),
       fc.boolean(),
@@ -87,12 +87,12 @@ function isRefusedCleanly(parse: () => unknown): void {
   }
 }
 
-test('any packets from a server are read, or refused as a protocol error', () => {
+test('any packets from a server are read, or refused as a protocol error', async () => {
   const marked = fc.tuple(fc.constantFrom(0, 1, 0xfb, 0xfc, 0xfe, 0xff), anyBytes, fc.nat(12));
   const shapes = fc.array(fc.constantFrom<Shape>('results', 'cursor', 'prepared', 'rows', 'one-packet'), {
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(marked), shapes, fc.integer(), anyCuts, (payloads, expected, capabilities, cuts) => {
       const packets = payloads.map(([first, rest, length]) =>
         packet(1, Buffer.from([first, ...rest].slice(0, length))),
@@ -103,9 +103,9 @@ test('any packets from a server are read, or refused as a protocol error', () =>
   );
 });
 
-test('any login is read, or refused as a protocol error', () => {
+test('any login is read, or refused as a protocol error', async () => {
   const greeting = { capabilities: -1, extensions: 0 } as Greeting;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), anyBytes, (head, rest) => {
       isRefusedCleanly(() => parseGreeting(Buffer.concat([Buffer.from([10]), head, rest])));
       isRefusedCleanly(() => parseLogin(rest, greeting));
@@ -115,8 +115,8 @@ test('any login is read, or refused as a protocol error', () => {
   );
 });
 
-test("a client's file ends at its empty packet, and the next command stays, wherever the bytes are cut", () => {
-  fc.assert(
+test("a client's file ends at its empty packet, and the next command stays, wherever the bytes are cut", async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyBytes.filter(({ length }) => length > 0)),
       anyBytes,

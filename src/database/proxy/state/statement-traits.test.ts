@@ -65,7 +65,7 @@ test("a pool's repeated settings do not fill the journal, but those that others 
   );
 });
 
-test('any text has traits, and keeps its length when it is masked', () => {
+test('any text has traits, and keeps its length when it is masked', async () => {
   const parts = fc.constantFrom(
     "'",
     '"',
@@ -86,7 +86,7 @@ test('any text has traits, and keeps its length when it is masked', () => {
     '(',
     'KILL ',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts), fc.boolean(), (words, hasEscapes) => {
       assert.equal(masked(words.join(''), hasEscapes).length, words.join('').length);
       assert.ok(traitsOf(words.join(''), hasEscapes).statements.length <= words.length);

@@ -106,10 +106,10 @@ for (const [what, change] of Object.entries(ELSEWHERE)) {
   });
 }
 
-test('any mix of changes replaces instances exactly when one of them is the service’s own', () => {
+test('any mix of changes replaces instances exactly when one of them is the service’s own', async () => {
   const changes = [...Object.entries(OWN), ...Object.entries(ELSEWHERE)];
   const before = deployed();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(changes, { maxLength: 4 }), (mix) => {
       const all = mix.reduce<Required<Change>>(
         (sum, [, { login, spec, context }]) => ({

@@ -66,11 +66,11 @@ test('an applied object matches, even after the API server has normalized it', (
   }
 });
 
-test('whatever one value is changed to, the difference is found and named', () => {
+test('whatever one value is changed to, the difference is found and named', async () => {
   const found = fc
     .constantFrom(...OBJECTS)
     .chain((object) => fc.record({ object: fc.constant(object), path: fc.constantFrom(...leaves(object)) }));
-  fc.assert(
+  await fc.assert(
     fc.property(found, fc.constantFrom('changed', 'missing'), ({ object, path }, how) => {
       const live = withChange(object, path, how);
       const difference = differenceOf(object, live);

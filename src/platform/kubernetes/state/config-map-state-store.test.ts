@@ -182,7 +182,7 @@ test('corrupt state counts as empty and blocks nothing', async () => {
   const keys = ['inForce', 'accepted', 'refused', 'history'];
   const data = fc.dictionary(fc.constantFrom(...keys), damaged);
   await fc.assert(
-    fc.asyncProperty(data, damaged, damaged, async (written, scale, restarts) => {
+    fc.property(data, damaged, damaged, async (written, scale, restarts) => {
       const desk = new Desk();
       desk.memory = {
         apiVersion: 'v1',

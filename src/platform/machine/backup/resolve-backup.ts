@@ -2,7 +2,6 @@
 import { resolve } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { App } from '../../../app/model.ts';
-import { requireZstd } from '../../../backup/archive/sealing.ts';
 import { emptyStartRefusal } from '../../../backup/messages.ts';
 import { backupSettings, KEY_SEED_BYTES, type BackupSettings } from '../../../backup/settings.ts';
 import {
@@ -32,7 +31,6 @@ export interface ResolvedBackup {
 export async function resolveBackup(app: App, context: MachineContext): Promise<ResolvedBackup | undefined> {
   const settings = machineSettings(app, context);
   if (settings === undefined || (await isOriginalsArchive(context.state, settings.to))) return undefined;
-  requireZstd();
   for (const program of ['mariadb-backup', 'zstd'] as const)
     requireProgram(program, context.shell['PATH'] ?? '');
   await generatedSecret(context.state, KEY_SEED, KEY_SEED_BYTES);

@@ -4,7 +4,7 @@ import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 /** Returns a new private key as PEM. */
 export function makeAccountKey(): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return privateKey.export({ type: 'pkcs8', format: 'pem' });
 }
 
 /** Returns the public key's thumbprint (RFC 7638), which is all that the router needs to respond to a challenge. */

@@ -53,8 +53,8 @@ const tables = fc
     return { service: 'login', owners, slots };
   });
 
-test('a base map and its delta together give the owners of their table', () => {
-  fc.assert(
+test('a base map and its delta together give the owners of their table', async () => {
+  await fc.assert(
     fc.property(tables, tables, fc.array(fc.nat(SLOTS - 1), { minLength: 50 }), (before, after, some) => {
       const [base, next] = [
         { ...before, epoch: 4 },

@@ -7,9 +7,9 @@ import { rangesBetween } from './shared-stick-tables.ts';
 const inside = (id: number, { above, below }: { above: number; below: number }): boolean =>
   id > above && id < below;
 
-test('the ranges between known ids cover every other id exactly once', () => {
+test('the ranges between known ids cover every other id exactly once', async () => {
   const ids = fc.integer({ min: 1, max: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(ids), ids, (known, id) => {
       const holding = rangesBetween(known).filter((range) => inside(id, range)).length;
       assert.equal(holding, known.includes(id) ? 0 : 1);
