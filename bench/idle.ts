@@ -33,6 +33,7 @@ const COMPONENTS: readonly Component[] = [
   },
   { name: 'agent', commandLine: /holdfast\.js agent/, isNode: true, goals: { memory: 45 } },
   { name: 'ledger', commandLine: /holdfast\.js ledger/, isNode: true },
+  { name: 'sql-proxy', commandLine: /holdfast\.js sql-proxy/, isNode: true },
   { name: 'mariadb', commandLine: /^\S*mariadbd / },
   { name: 'haproxy', commandLine: /^\S*haproxy / },
 ];

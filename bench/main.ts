@@ -8,6 +8,7 @@ import { backfill } from './backfill.ts';
 import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
 import { commands } from './commands.ts';
+import { continuity } from './continuity.ts';
 import { databaseCluster } from './database-cluster.ts';
 import { databaseRest } from './database-rest.ts';
 import { database, galera } from './database.ts';
@@ -62,6 +63,7 @@ const benches: Readonly<Record<string, Bench>> = {
   migration,
   'migration-size': migrationSize,
   backfill,
+  continuity,
   database,
   'database-rest': databaseRest,
   galera,

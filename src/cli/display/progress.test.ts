@@ -27,7 +27,7 @@ test("without a terminal, each of a canary's steps and pauses is printed once", 
     progress.show({ ...HEALTHY, services: [{ ...service('web', {}), rollout }] });
   }
   assert.equal(
-    String(stream.read()),
+    String(stream.read(stream.readableLength)),
     '  web: at 10 %\n  web: To continue: holdfast rollout promote web --context prod\n  web: at 50 %\n',
   );
 });
@@ -42,7 +42,7 @@ test('every verdict is printed once, also on a terminal and after the canary has
   ] as const;
   for (const verdicts of [earlier, own, own])
     progress.show({ ...HEALTHY, services: [{ ...service('web', {}), verdicts }] });
-  assert.deepEqual(String(stream.read()).match(/web: [\w %:]+/g), [
+  assert.deepEqual(String(stream.read(stream.readableLength)).match(/web: [\w %:]+/g), [
     'web: the step at 10 % was not judged: too little traffic',
     'web: the step at 100 % passed: figures',
   ]);

@@ -3,7 +3,7 @@
  * the soak has eight drivers at once, with 50 planned changes and 50 kills on each topology.
  */
 import assert from 'node:assert/strict';
-import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -13,7 +13,8 @@ import { services } from '../../support/services.ts';
 import { inSoak } from '../../support/soak.ts';
 import { query } from '../../machine/database.ts';
 import { until } from '../command.ts';
-import { allDrivers, MYSQL2, RunningDriver, WORKERS } from './drivers.ts';
+import { killPrimary } from './kill-primary.ts';
+import { allDrivers, MYSQL2, RunningDriver, WORK_TABLE, WORKERS } from './drivers.ts';
 
 /** The variables allow a shorter run, and one whose load fits the machine. */
 const CHANGES = Number(process.env['DRIVER_CHANGES'] ?? inSoak(50, 2));
@@ -45,12 +46,6 @@ async function change(app: AppFolder, topology: string, n: number): Promise<void
   await until('all servers have restarted', () => !serverPids(app).some((pid) => before.includes(pid)));
 }
 
-async function killPrimary(app: AppFolder): Promise<void> {
-  const [url = ''] = await adminUrls(app);
-  const [{ file } = {}] = await query(url, 'SELECT @@pid_file AS file');
-  process.kill(Number(await readFile(String(file), 'utf8')), 'SIGKILL');
-}
-
 async function assertStored(app: AppFolder, { name, committed, failures }: RunningDriver): Promise<void> {
   const [url = ''] = await adminUrls(app);
   const rows = await query(
@@ -80,10 +75,7 @@ for (const topology of TOPOLOGIES)
   test(`${topology}: a planned change fails nothing, and a kill only what is in flight`, async (t) => {
     await using app = await AppFolder.create(file(topology));
     await app.must('up', '--detach');
-    await write(
-      app,
-      'CREATE TABLE work (id INT AUTO_INCREMENT PRIMARY KEY, client VARCHAR(20), n INT, half INT)',
-    );
+    await write(app, WORK_TABLE);
     const url = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
     const stopFile = join(built.path, `${topology}.stop`);
     const [began, running] = [

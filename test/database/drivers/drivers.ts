@@ -11,6 +11,8 @@ import { promisify } from 'node:util';
 const PROGRAMS = join(import.meta.dirname, 'programs');
 const run = promisify(execFile);
 export const WORKERS = 4;
+export const WORK_TABLE =
+  'CREATE TABLE work (id INT AUTO_INCREMENT PRIMARY KEY, client VARCHAR(20), n INT, half INT)';
 
 export interface Driver {
   readonly name: string;
@@ -58,6 +60,9 @@ export class RunningDriver {
   readonly ended: Promise<unknown>;
   /** The number of commits that each worker had at `mark`. */
   readonly #sinceMark = Array.from({ length: WORKERS }, () => 0);
+  #lastCommit = performance.now();
+  /** The most ms between two commits since `mark`. */
+  longestPause = 0;
   output = '';
 
   /** @param rate the transactions per second that are offered */
@@ -92,11 +97,14 @@ export class RunningDriver {
     if (n === undefined) return;
     if (outcome !== 'ok') return void this.failures.push({ n: Number(n), text: outcome });
     this.committed.push(Number(n));
+    this.longestPause = Math.max(this.longestPause, performance.now() - this.#lastCommit);
+    this.#lastCommit = performance.now();
     this.#sinceMark[Number(n) % WORKERS] = (this.#sinceMark[Number(n) % WORKERS] ?? 0) + 1;
   }
 
   mark(): void {
     this.#sinceMark.fill(0);
+    this.longestPause = 0;
   }
 
   /** Whether every worker has committed several times since `mark`. */

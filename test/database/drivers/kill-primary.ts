@@ -1,0 +1,10 @@
+import { readFile } from 'node:fs/promises';
+import { query } from '../../machine/database.ts';
+import type { AppFolder } from '../../support/app-folder.ts';
+import { adminUrls } from '../../support/database-sql.ts';
+
+export async function killPrimary(app: AppFolder): Promise<void> {
+  const [url = ''] = await adminUrls(app);
+  const [{ file } = {}] = await query(url, 'SELECT @@pid_file AS file');
+  process.kill(Number(await readFile(String(file), 'utf8')), 'SIGKILL');
+}
