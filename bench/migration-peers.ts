@@ -17,7 +17,7 @@ export interface MigrationPeer {
 }
 
 const SOURCES = fileURLToPath(new URL('./migration-peers/', import.meta.url));
-const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1';
+const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0';
 const FETCH_TIMEOUT_MS = 300_000;
 
 /**

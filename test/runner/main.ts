@@ -31,7 +31,7 @@ async function runAll(signal: AbortSignal): Promise<void> {
   const checks = [...(parts.length === 0 ? [lint] : []), ...together(computing, COMPUTING)];
   await runJobs(checks, { least: checks.length }, { mode, envOf: () => ({}), signal, report });
   if (outcomes.every(({ isGreen }) => isGreen)) {
-    const env = await prepare(files, signal);
+    const env = await prepare(files, mode === 'soak', signal);
     const others = files.filter((file) => needOf(file) !== 'packages');
     await runFiles(others, { mode, envOf: () => env, signal, report });
   }

@@ -1,6 +1,7 @@
 /** Installs, downloads and compiles what test files need, before the first of them starts. */
 import { join } from 'node:path';
-import { installDrivers, installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
+import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
+import { fetchDrivers } from '../database/drivers/drivers.ts';
 import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../example/downloads.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
@@ -14,6 +15,7 @@ import { needOfAll } from './test-files.ts';
 /** @returns the variables that tell the tests where the results are */
 export async function prepare(
   files: readonly string[],
+  isSoak: boolean,
   signal: AbortSignal,
 ): Promise<Record<string, string>> {
   const need = needOfAll(files);
@@ -22,7 +24,6 @@ export async function prepare(
   const isOnTwo = calls('secondMariadb');
   installPrograms(true, isOnTwo);
   if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
-  if (calls('allDrivers') && process.env['HOLDFAST_SOAK'] !== undefined) installDrivers();
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
     compile(root),
@@ -30,6 +31,7 @@ export async function prepare(
     isOnTwo && secondMariadb(),
     (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
+    isSoak && calls('allDrivers') && fetchDrivers(),
     fetchPrometheus(files),
     fetchPrograms(programs),
   ]);

@@ -4,9 +4,12 @@
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { installDrivers } from '../../../scripts/set-up.js';
 
 const PROGRAMS = join(import.meta.dirname, 'programs');
 const run = promisify(execFile);
@@ -23,10 +26,17 @@ export interface Driver {
 
 export const MYSQL2: Driver = { name: 'mysql2', command: [process.execPath, join(PROGRAMS, 'mysql2.mjs')] };
 
+/** Fills the caches of Maven and Go, because a test's sandbox has no network. */
+export async function fetchDrivers(): Promise<void> {
+  installDrivers();
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-drivers-'));
+  await allDrivers(folder.path);
+}
+
 /** Builds the programs that need it. That takes Maven, a JDK and Go. */
 export async function allDrivers(folder: string): Promise<Driver[]> {
   const copy = [
-    'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies',
+    'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies',
     `-DoutputDirectory=${folder}`,
   ];
   await run('mvn', ['--batch-mode', '--quiet', ...copy], { cwd: PROGRAMS });

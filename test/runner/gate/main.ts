@@ -105,7 +105,7 @@ async function runDue(due: readonly string[], signal: AbortSignal): Promise<void
   console.log(
     `${due.length} files, about ${minutesOf(due)} min. The first time, preparing takes several more.`,
   );
-  const env = { ...(await prepare(due, signal)), ...counts, HOLDFAST_SOAK: '1' };
+  const env = { ...(await prepare(due, true, signal)), ...counts, HOLDFAST_SOAK: '1' };
   const failed = new Set<string>();
   const run: Run = {
     mode: 'soak',
