@@ -102,7 +102,9 @@ describe('a database with several servers', () => {
     }));
 
   it('rotates its passwords and its certificate while clients write', async (t) => {
-    const before = await app.secrets();
+    const before = new Map(await app.secrets());
+    // The server that the previous test has removed gets no new password.
+    for (const key of before.keys()) if (key.endsWith(`-database-${SERVERS}`)) before.delete(key);
     const since = performance.now();
     await app.verb('database', 'rotate');
     await writers.goOn();

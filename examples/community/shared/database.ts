@@ -8,9 +8,8 @@ import { createPool, type Connection, type Pool } from 'mysql2/promise';
 const CONNECTIONS = 4;
 /** A new instance is slow for a moment, and at 1,000 requests a second it must not turn its users away for that. */
 const WAITING_REQUESTS = 2_000;
-/** A new connection waits in the SQL proxy while the database restarts, so it needs as long as a statement. */
-const CONNECT_TIMEOUT_MS = 5_000;
-const STATEMENT_TIMEOUT_MS = 5_000;
+/** A statement waits in the SQL proxy while a single server restarts, which takes several seconds on a cluster. */
+const STATEMENT_TIMEOUT_MS = 15_000;
 /** The number of attempts at a transaction, and how much the longest pause between two of them grows each time. */
 const TRIES = 20;
 const RETRY_PAUSE_MS = 5;
@@ -20,7 +19,6 @@ export function openPool(url: string): Pool {
     uri: url,
     connectionLimit: CONNECTIONS,
     queueLimit: WAITING_REQUESTS,
-    connectTimeout: CONNECT_TIMEOUT_MS,
     charset: 'utf8mb4',
   });
 }
