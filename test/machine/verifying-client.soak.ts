@@ -21,8 +21,16 @@ database: { topology: replication, instances: 2, memory: 32Mi }
   const status = async (url: string): Promise<string> => {
     const { port, user, password } = parseConnectionUrl(url);
     // The client skips the verification for 127.0.0.1, but not for another spelling of it.
-    const args = ['--no-defaults', '--host=127.1', `--port=${port}`, `--user=${user}`, '--execute=status'];
-    return (await promisify(execFile)(client, args, { env: { MYSQL_PWD: password } })).stdout;
+    // It also skips it if the password is only in the environment.
+    await app.write('client.cnf', `[client]\npassword=${password}\n`);
+    const args = [
+      `--defaults-file=${join(app.path, 'client.cnf')}`,
+      '--host=127.1',
+      `--port=${port}`,
+      `--user=${user}`,
+      '--execute=status',
+    ];
+    return (await promisify(execFile)(client, args)).stdout;
   };
   const proxied = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
   assert.match(await status(proxied), /SSL:\s+Cipher in use/);
