@@ -192,15 +192,21 @@ function kindOfUnrepeatable(code: string): StatementKind {
     : 'other';
 }
 
-const PURE_FUNCTION =
-  /^(?:concat|concat_ws|replace|regexp_replace|trim|if|ifnull|nullif|coalesce|least|greatest|select)$/i;
+/** The built-in functions whose result depends only on their arguments, and the keywords that may precede a parenthesis. */
+const PURE_FUNCTIONS = new Set(
+  `abs cast ceil ceiling char_length coalesce concat concat_ws convert elt field find_in_set floor greatest if ifnull instr isnull
+  lcase least left length locate lower lpad ltrim mid nullif regexp_instr regexp_replace regexp_substr repeat replace right round
+  rpad rtrim strcmp substr substring substring_index trim ucase upper and else in not or select then when`.split(
+    /\s+/,
+  ),
+);
 const UNREPEATABLE =
   /\b(?:from|role|password|current_\w+|localtime\w*|utc_\w+|value|timestamp|\w*insert_id|identity|rand_seed\d|session_track_state_change)\b|(?:set|,)\s*(?:global\s|@@global\.\w+\s*:?=)|@@(?:\w+\.)?(?:warning_count|error_count|last_gtid|hostname|server_id|port)\b/i;
 
 function isRepeatable(code: string): boolean {
   if (/^\s*use\b/i.test(code)) return true;
   const calls = [...code.matchAll(/(?<![\w$`])([\w$`]+)\s*\(/g)];
-  const isPure = calls.every(([, name = '']) => PURE_FUNCTION.test(name));
+  const isPure = calls.every(([, name = '']) => PURE_FUNCTIONS.has(name.toLowerCase()));
   return isPure && !UNREPEATABLE.test(code) && !USER_VARIABLE.test(code);
 }
 
