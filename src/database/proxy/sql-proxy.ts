@@ -116,7 +116,13 @@ export class SqlProxy implements SessionHost {
       const { server, greeting } = await this.#greeter.welcome(role, () => socket.destroyed);
       const id = this.#reserveId(server?.id ?? randomInt(...SPARE_IDS));
       reserved = { id, server };
-      timer = setTimeout(() => channel.socket.destroy(), TIMING.login);
+      timer = setTimeout(() => {
+        this.#options.log(
+          `closes a connection that has not logged in within ${TIMING.login / 1_000} s`,
+          'warn',
+        );
+        channel.socket.destroy();
+      }, TIMING.login);
       const admission = await channel.admit(offered(greeting, id), this.passwords);
       socket.off('end', onEnd);
       const session = new Session({ id, role, channel, admission, server, status: greeting.status }, this);

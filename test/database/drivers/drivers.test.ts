@@ -112,6 +112,8 @@ for (const topology of TOPOLOGIES)
       );
       for (let n = 0; n < KILLS; n += 1) {
         const before = running.map((driver) => driver.failures.length);
+        // This resets the restart back-off, which would take kills in quick succession for a crash loop.
+        await app.must('up', '--detach');
         await killPrimary(app);
         for (const driver of running) driver.mark();
         await until('all drivers work again', () => running.every(({ isWorking }) => isWorking));
