@@ -6,10 +6,10 @@ import type { OmittedTable } from './omitted-tables.ts';
 
 export interface BackupServer {
   readonly id: string;
-  /** Reads the transactions that no failover can discard any more. */
-  follow(request: FollowRequest): Promise<FollowResult>;
+  /** Reads the transactions that no failover can discard any more. `progress` is called for each chunk of the log. */
+  follow(request: FollowRequest, signal?: AbortSignal, progress?: () => void): Promise<FollowResult>;
   /** Reads transactions that the primary's log lacks. Returns null if this server cannot prove that it has them. */
-  bridge(request: BridgeRequest): Promise<LogRead | null>;
+  bridge(request: BridgeRequest, signal?: AbortSignal, progress?: () => void): Promise<LogRead | null>;
   /** Streams a transaction that was too large for its batch. */
   readEvents(request: EventsRequest, signal: AbortSignal): Promise<Readable>;
   /** Streams a base backup, compressed with zstd. It is complete only if `baseResult` then says so. */

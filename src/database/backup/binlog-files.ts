@@ -78,17 +78,20 @@ export interface ReadOptions {
   readonly start: number;
   readonly end: number;
   readonly maxBytes: number;
+  /** Called for each chunk that is read. It may throw to cancel. */
+  readonly onChunk?: (() => void) | undefined;
 }
 
 /** Yields the complete transactions between two offsets of a file, except local ones. */
 export async function* readTransactions(
   path: string,
-  { start, end, maxBytes }: ReadOptions,
+  { start, end, maxBytes, onChunk }: ReadOptions,
 ): AsyncGenerator<StoredTransaction, void> {
   const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
   let offset = start;
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
-  for await (const chunk of readChunks(path, start, end))
+  for await (const chunk of readChunks(path, start, end)) {
+    onChunk?.();
     for (const event of splitter.push(chunk)) {
       const found = tracker.add(event);
       offset += event.length;
@@ -101,6 +104,7 @@ export async function* readTransactions(
       if (isLast && !transaction.isLocal)
         yield { transaction, start: current.start, end: offset, events: current.events };
     }
+  }
 }
 
 /** Reads up to `end`, or to the end that the file has when this begins. */

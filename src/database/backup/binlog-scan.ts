@@ -12,6 +12,7 @@ import {
   fileNumber,
   readLogHeader,
   readTransactions,
+  type ReadOptions,
   type StoredTransaction,
 } from './binlog-files.ts';
 
@@ -52,8 +53,10 @@ export interface LogBatch {
   readonly content: string | LogOffset;
 }
 
+type Watched = Pick<ReadOptions, 'onChunk'>;
+
 /** Where a scan has to stop. */
-export interface ScanLimit {
+export interface ScanLimit extends Watched {
   /** The end of what the server has committed. The default is the end of the log. */
   readonly committed?: LogOffset | undefined;
   /** The last sequence number to read. */
@@ -73,12 +76,16 @@ export interface LogRead {
 const MAX_BYTES = 2 * 1024 ** 2;
 
 /** Returns the offset after a position, or undefined if the log does not have that very transaction. */
-export async function locate(data: string, { gtid, print }: LogPosition): Promise<LogOffset | undefined> {
+export async function locate(
+  data: string,
+  { gtid, print }: LogPosition,
+  { onChunk }: Watched = {},
+): Promise<LogOffset | undefined> {
   for (const file of (await continuousLogs(data)).toReversed()) {
     const before = (await readLogHeader(join(data, file)))?.before;
     if (file === print) return before === gtid ? { file, offset: MAGIC.length } : undefined;
     if (before !== undefined && sequenceOf(before) < sequenceOf(gtid))
-      return locateIn(data, file, { gtid, print });
+      return locateIn(data, file, { gtid, print }, { onChunk });
   }
   return undefined;
 }
@@ -87,9 +94,10 @@ async function locateIn(
   data: string,
   file: string,
   { gtid, print }: LogPosition,
+  watched: Watched,
 ): Promise<LogOffset | undefined> {
   const sequence = sequenceOf(gtid);
-  for await (const { transaction, end } of wholeFile(data, file))
+  for await (const { transaction, end } of wholeFile(data, file, watched))
     if (transaction.sequence >= sequence)
       return transaction.gtid === gtid && transaction.fingerprint() === print
         ? { file, offset: end }
@@ -97,8 +105,13 @@ async function locateIn(
   return undefined;
 }
 
-function wholeFile(data: string, file: string, end = Infinity): AsyncGenerator<StoredTransaction, void> {
-  return readTransactions(join(data, file), { start: MAGIC.length, end, maxBytes: 0 });
+function wholeFile(
+  data: string,
+  file: string,
+  { onChunk }: Watched,
+  end = Infinity,
+): AsyncGenerator<StoredTransaction, void> {
+  return readTransactions(join(data, file), { start: MAGIC.length, end, maxBytes: 0, onChunk });
 }
 
 function positionOf(transaction: Transaction): LogPosition {
@@ -108,7 +121,7 @@ function positionOf(transaction: Transaction): LogPosition {
 /** Returns the log's first transaction, if it has one within the limit. */
 export async function firstPosition(data: string, limit: ScanLimit): Promise<LogPosition | undefined> {
   for (const file of await continuousLogs(data))
-    for await (const { transaction } of wholeFile(data, file, endOf(file, limit)))
+    for await (const { transaction } of wholeFile(data, file, limit, endOf(file, limit)))
       return transaction.sequence <= limit.sequence ? positionOf(transaction) : undefined;
   return undefined;
 }
@@ -118,7 +131,7 @@ export async function lastPosition(data: string, limit: ScanLimit): Promise<LogP
   const files = await continuousLogs(data);
   for (const file of files.toReversed()) {
     let last: Transaction | undefined;
-    for await (const { transaction } of wholeFile(data, file, endOf(file, limit)))
+    for await (const { transaction } of wholeFile(data, file, limit, endOf(file, limit)))
       if (transaction.sequence <= limit.sequence) last = transaction;
     if (last !== undefined) return positionOf(last);
   }
@@ -151,6 +164,7 @@ export async function scan(
       start: read.cursor.offset,
       end,
       maxBytes: MAX_BYTES,
+      onChunk: limit.onChunk,
     })) {
       if (stored.transaction.sequence > limit.sequence) return read.result(true);
       if (!read.add(stored)) return undefined;

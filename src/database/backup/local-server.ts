@@ -108,11 +108,15 @@ export class LocalServer implements BackupServer {
     this.#data = serverPaths(deps.folder).data;
   }
 
-  async follow({ after, cursor }: FollowRequest): Promise<FollowResult> {
+  async follow(
+    { after, cursor }: FollowRequest,
+    signal?: AbortSignal,
+    progress?: () => void,
+  ): Promise<FollowResult> {
     const sequence = await this.#deps.role.safeSequence();
     if (sequence === undefined) return { kind: 'not-primary' };
     const run = await this.#run();
-    const limit = { sequence, committed: await this.#committed() };
+    const limit = { sequence, committed: await this.#committed(), onChunk: onChunkOf(signal, progress) };
     const read = after && (await this.#read(after, cursor?.run === run ? cursor : undefined, limit));
     const result: FollowResult = read
       ? { kind: 'read', run, ...read, batches: await this.#withSettings(read.batches, run) }
@@ -131,7 +135,7 @@ export class LocalServer implements BackupServer {
     // Nothing has committed since the last request, so there is no need to open the log.
     if (cursor !== undefined && cursor.file === file && cursor.offset === offset)
       return { batches: [], cursor, isAtEnd: true, clock: Date.now() };
-    const from = cursor ?? (await locate(this.#data, after));
+    const from = cursor ?? (await locate(this.#data, after, limit));
     return from && scan(this.#data, after, from, limit);
   }
 
@@ -155,7 +159,10 @@ export class LocalServer implements BackupServer {
 
   async #ends(limit: ScanLimit): Promise<FollowResult> {
     if (limit.committed?.file === '') return { kind: 'broken' };
-    if (this.#deps.role.isMember && (await firstPosition(this.#data, { sequence: Infinity })) === undefined) {
+    if (
+      this.#deps.role.isMember &&
+      (await firstPosition(this.#data, { sequence: Infinity, onChunk: limit.onChunk })) === undefined
+    ) {
       // Only a transaction that both have can link this log to another member's.
       await this.#query((session) => session.run(BEAT));
       return { kind: 'not-primary' };
@@ -188,13 +195,19 @@ export class LocalServer implements BackupServer {
     });
   }
 
-  async bridge({ after, until, beforeRestore }: BridgeRequest): Promise<LogRead | null> {
-    const data = this.#dataOf(beforeRestore);
+  async bridge(
+    { after, until, beforeRestore }: BridgeRequest,
+    signal?: AbortSignal,
+    progress?: () => void,
+  ): Promise<LogRead | null> {
+    const [data, onChunk] = [this.#dataOf(beforeRestore), onChunkOf(signal, progress)];
     const isProven =
-      until === undefined ? beforeRestore !== undefined : (await locate(data, until)) !== undefined;
-    const from = isProven ? await locate(data, after) : undefined;
+      until === undefined
+        ? beforeRestore !== undefined
+        : (await locate(data, until, { onChunk })) !== undefined;
+    const from = isProven ? await locate(data, after, { onChunk }) : undefined;
     const sequence = until === undefined ? Infinity : sequenceOf(until.gtid);
-    return (from && (await scan(data, after, from, { sequence }))) ?? null;
+    return (from && (await scan(data, after, from, { sequence, onChunk }))) ?? null;
   }
 
   #dataOf(beforeRestore: number | undefined): string {
@@ -329,4 +342,12 @@ export async function move(from: string, to: string): Promise<void> {
     if (errorCode(error) !== 'EXDEV') throw error;
     return cp(from, to, { recursive: true });
   });
+}
+
+/** A scan whose client is gone would only slow down the next one. */
+function onChunkOf(signal: AbortSignal | undefined, progress: (() => void) | undefined): () => void {
+  return () => {
+    signal?.throwIfAborted();
+    progress?.();
+  };
 }

@@ -5,6 +5,7 @@ import { client, type Remote, type Transport } from '../../base/calls/client.ts'
 import { overHttp } from '../../base/calls/http.ts';
 import { only } from '../../base/calls/serve.ts';
 import { OperationError } from '../../base/errors.ts';
+import { withSilenceLimit } from '../../base/silence-limit.ts';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
@@ -12,7 +13,7 @@ import type { BackupServer, SiteServer } from './backup-server.ts';
 
 /** A frozen server must not delay the archive for long, because another one takes over. */
 const FOLLOW_TIMEOUT_MS = 2_000;
-/** Finding a position reads up to one whole log file. */
+/** A server that has just started may be slow. A scan of the log may take any time, and only its silence is limited. */
 const SEARCH_TIMEOUT_MS = 30_000;
 
 /** @param certificate returns the certificate, which can be rotated at any time */
@@ -40,8 +41,10 @@ export function remoteServer(
     id,
     ...only(streams, ['readEvents', 'base', 'digest', 'stage']),
     follow: (query) =>
-      within(query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS).follow(query),
-    bridge: (query) => within(SEARCH_TIMEOUT_MS).bridge(query),
+      withSilenceLimit(query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS, (...watch) =>
+        streams.follow(query, ...watch),
+      ),
+    bridge: (query) => withSilenceLimit(SEARCH_TIMEOUT_MS, (...watch) => streams.bridge(query, ...watch)),
     baseResult: (query) => within(SEARCH_TIMEOUT_MS).baseResult(query),
     omitted: (query) => within(SEARCH_TIMEOUT_MS).omitted(query),
     isMigrating: (query) => within(FOLLOW_TIMEOUT_MS).isMigrating(query),
