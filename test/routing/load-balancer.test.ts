@@ -1,5 +1,8 @@
 /** A load balancer or proxy in front of the router: its health checks, its connections, and its forwarding headers. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, get, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
 import { freePort } from '../support/free-port.ts';
@@ -124,4 +127,32 @@ test('under many connections each is closed after its response, so that idle one
   await crowded.writeFiles({ routes: [], backends: [] }, 'first', []);
   await crowded.start('first');
   assert.equal(await connectionOf(crowded), 'close');
+});
+
+test('a crowded router leaves the header that a WebSocket handshake needs', async () => {
+  const instance = resources.use(createServer().listen(0, HOST));
+  await once(instance, 'listening');
+  instance.on('request', (_, response) => response.end());
+  instance.on('upgrade', (_, socket) =>
+    socket.end(
+      'HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n',
+    ),
+  );
+  const { port } = instance.address() as AddressInfo;
+  const servers = [{ name: 'web-1', id: 1, host: HOST, port, state: 'ready' } as const];
+  const router = await running({ backends: [{ service: 'web', readyPath: '/ready', servers }] }, (config) =>
+    config.replace(/fe_conn gt \d+/, 'fe_conn gt 0'),
+  );
+  const headers = {
+    connection: 'Upgrade',
+    upgrade: 'websocket',
+    'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==',
+  };
+  const sent = get(`http://${HOST}:${router.port}/app`, { headers });
+  const [response] = (await Promise.race([once(sent, 'upgrade'), once(sent, 'response')])) as [
+    IncomingMessage,
+  ];
+  response.socket.destroy();
+  assert.equal(response.statusCode, 101);
+  assert.match(response.headers.connection ?? '', /^upgrade$/i);
 });

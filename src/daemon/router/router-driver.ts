@@ -205,6 +205,7 @@ export class RouterDriver {
     await this.#fleet.renewCertificates(view, signal);
     this.#complete ||= (await this.#isSynced(signal)) && !this.#waitsForOwners(view, running);
     if (!this.#complete || awaitsOwners(view, running)) return FAST_INTERVAL_MS;
+    if (hasStickySessions(view.structure)) await this.haproxy.makeRoom(signal);
     await this.#strays.sweep({ known: knownIds(view), freed: view.freed }, performance.now(), signal);
     return view.isUnsettled || downWithRequests(running).length > 0
       ? UNSETTLED_INTERVAL_MS

@@ -273,7 +273,7 @@ export class MachineRouter {
       }
       const backends = await this.#backends(found, instances);
       const earlierRequests = await this.#earlierRequests(found, instances);
-      const problem = await this.#haproxy.fullPins();
+      const problem = await this.#haproxy.makeRoom();
       return {
         state: 'ready',
         backends,

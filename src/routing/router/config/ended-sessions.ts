@@ -11,7 +11,7 @@ import { plain } from '../../../protocol/assigned-cookie.ts';
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */
 export const STICK_KEY_VARIABLE = 'txn.pin';
 
-/** The stick-table column for the flag, which is 1 when the session has ended. */
+/** The stick-table column for the flag, which is 0 after a session's first request, 1 when it has ended, and otherwise 2. */
 export const STORES_ENDED_FLAG = 'store gpt0';
 
 /** The variable that holds the flag value to store with the response, if any. */
@@ -34,8 +34,12 @@ export function hasEnded(service: string): string {
  */
 export function endedFlagLines(service: string, key: UserKey, isNew: string): string[] {
   const orDeletes = key.kind === 'cookie' ? ` || { ${deletesCookie(key.name)} }` : '';
+  const entry = `var(${STICK_KEY_VARIABLE})`;
+  const hasReturned = `{ ${entry},table_gpt0(${service}) eq 0 } { ${entry},in_table(${service}) }`;
   return [
     `  http-request set-var(${ENDED_FLAG_VARIABLE}) int(0) if ${isNew}`,
+    // The entry is read with the response, because the session may have ended during the request.
+    `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(2) if !${STARTS_SESSION} ${hasReturned} !{ stopping }`,
     `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(1) if { res.fhdr(${HEADER}) -i ended }${orDeletes}`,
     `  http-response del-header ${HEADER} if ${ENDS_SESSION}`,
     `  http-response track-sc0 var(${STICK_KEY_VARIABLE}) table ${service} if { var(${ENDED_FLAG_VARIABLE}) -m found }`,
@@ -43,6 +47,9 @@ export function endedFlagLines(service: string, key: UserKey, isNew: string): st
     `  http-response sc-set-gpt0(0) var(${ENDED_FLAG_VARIABLE})`,
   ];
 }
+
+/** The filter for the entries of ended sessions, and of visitors who have not returned. */
+export const DISPENSABLE_ENTRIES = 'data.gpt0 lt 2';
 
 /** Returns whether a line of `show table` is an entry whose session has not ended. */
 export function isLiveEntry(entry: string): boolean {

@@ -44,5 +44,5 @@ export function idleLines(isProxied: boolean): string[] {
 /** HAProxy's file descriptor limit allows about 25,000 connections. */
 const MANY_CONNECTIONS = 10_000;
 
-/** Under many connections, keep-alive is turned off so that idle connections leave room for new ones. */
-export const CROWDED_LINE = `  http-after-response set-header Connection close if { fe_conn gt ${MANY_CONNECTIONS} }`;
+/** Under many connections, keep-alive is turned off so that idle connections leave room for new ones. A WebSocket needs its own header. */
+export const CROWDED_LINE = `  http-after-response set-header Connection close if { fe_conn gt ${MANY_CONNECTIONS} } !{ status 101 }`;
