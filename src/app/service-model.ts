@@ -55,6 +55,8 @@ export interface Stateful {
   readonly drain: number;
   /** How long a new instance takes to reach its full share of slots, in ms. 0 disables warm-up. */
   readonly warmup: number;
+  /** How long an instance on a silent node is waited for, in ms. */
+  readonly nodeTimeout: number;
   /** Whether instances implement the handoff protocol (docs/internals/session-handoff-protocol.md). */
   readonly handoff: boolean;
 }

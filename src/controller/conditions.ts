@@ -134,7 +134,7 @@ function waitingMessage(status: Status | undefined): string {
 
 /** A stall can last for days, and must not hide an outage that begins meanwhile. */
 function afterOutage([reason, message]: ReasonAndMessage, status: Status | undefined): ReasonAndMessage {
-  const first = status && problemsOf(status)[0];
+  const first = status && problemsOf(status).find(({ kind }) => kind !== 'node');
   if (first?.effect === undefined) return [reason, message];
   const isNamed = message.includes(first.kind === 'service-down' ? first.part : firstLine(first.reason));
   return [reason, isNamed ? message : `${headline(first)}\n${message}`];

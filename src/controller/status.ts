@@ -62,6 +62,7 @@ export function statusOf(input: StatusInput): Status {
     ...componentStatuses(input),
     waiting,
     ...redundancyWarnings(observed),
+    ...defined({ silentNodes: observed.redundancy?.silentNodes }),
   };
 }
 

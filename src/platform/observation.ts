@@ -60,6 +60,8 @@ export interface InstanceObservation {
   readonly node?: string;
   /** The node's availability zone, if it has one. */
   readonly zone?: string;
+  /** Whether its node does not answer. */
+  readonly isNodeSilent?: true;
   /** Whether it counts as dead but may still be running, because its node is unreachable. */
   readonly mayRun?: boolean;
   /** Kubernetes only: when it got to run, after any wait for a node, a disk, an image or its init containers. */
@@ -310,6 +312,8 @@ export interface ScalingObservation {
 export interface RedundancyObservation {
   /** Holdfast components that have fewer ready pods than desired. */
   readonly degraded: readonly string[];
+  /** The unreachable nodes that have pods of the application. */
+  readonly silentNodes?: readonly string[];
   /** Pods that share a node although another node is free. It is undefined on a single-node cluster. */
   readonly sharedNodes?: readonly string[] | undefined;
 }

@@ -26,6 +26,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'instances',
     'stateful.table',
     'stateful.warmup',
+    'stateful.nodeTimeout',
   ],
   machine: [
     'name',
@@ -43,6 +44,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'instances',
     'stateful.table',
     'stateful.warmup',
+    'stateful.nodeTimeout',
     'health',
     'resources',
     'stop',

@@ -166,6 +166,7 @@ export const STATUS_SCHEMA = z
     volumesWithoutBackup: list(
       text('The name of a volume, if the application has no backups.'),
     ).exactOptional(),
+    silentNodes: list(text('A node that has pods of the App, and does not answer.')).exactOptional(),
     redundancy: list(text('A warning about pods that are missing or share a node.')).exactOptional(),
   })
   .partial({ ledger: true, backup: true })

@@ -137,7 +137,7 @@ export type ClusterJobStep =
  */
 export interface UpkeepStep {
   /** A denied step skips the remaining ones of the same part. */
-  readonly part: 'record' | 'volumes' | 'backup' | 'pods';
+  readonly part: 'nodes' | 'record' | 'volumes' | 'backup' | 'pods';
 }
 
 export interface Upkeep<S extends UpkeepStep = UpkeepStep> {

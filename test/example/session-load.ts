@@ -22,6 +22,8 @@ export interface Finding {
   readonly email: string;
   /** When the answer came; ms since the epoch. */
   readonly at: number;
+  /** When the request that failed was sent. */
+  readonly sentAt?: number;
   /** Where the session was last seen. */
   readonly instance: string;
   readonly text: string;
@@ -32,6 +34,10 @@ export interface LoadOptions {
   readonly sessions: readonly Session[];
   /** A member's think time, in ms. */
   readonly think: number;
+  /** Each request opens a connection. */
+  readonly isUnpooled?: boolean;
+  /** A response that takes longer counts as failed, in ms. */
+  readonly timeout?: number;
 }
 
 const CONNECTIONS = 200;
@@ -66,10 +72,12 @@ export class SessionLoad extends LoadLoop {
   #answered = 0;
   readonly #sessions = new Map<string, Session>();
   readonly #pool: Pool;
+  readonly #reset: boolean;
 
-  constructor({ url, sessions, think }: LoadOptions) {
+  constructor({ url, sessions, think, isUnpooled = false, timeout }: LoadOptions) {
     super();
-    this.#pool = connect(url);
+    this.#pool = connect(url, timeout);
+    this.#reset = isUnpooled;
     for (const [index, first] of sessions.entries()) {
       let session: Used | undefined = first;
       this.#sessions.set(first.email, first);
@@ -103,7 +111,7 @@ export class SessionLoad extends LoadLoop {
     const answer = await this.#get('/login/session', session);
     if (answer.status === 401) return this.#lose(session, `gone: ${answer.text}`);
     if (answer.status !== 200) {
-      this.failed.push(finding(session, `/login/session: ${answer.status} ${answer.text}`));
+      this.failed.push(finding(session, `/login/session: ${answer.status} ${answer.text}`, answer.sentAt));
       return { ...session, unanswered: (session.unanswered ?? 0) + 1 };
     }
     const next = JSON.parse(answer.text) as Session;
@@ -116,10 +124,10 @@ export class SessionLoad extends LoadLoop {
   }
 
   async #readBalance(session: Session): Promise<void> {
-    const { status, text } = await this.#get('/balance', session);
+    const { status, text, sentAt } = await this.#get('/balance', session);
     const isOwn = status === 200 && (JSON.parse(text) as { email: string }).email === session.email;
     if (isOwn) this.#answered++;
-    else this.failed.push(finding(session, `/balance: ${status} ${text}`));
+    else this.failed.push(finding(session, `/balance: ${status} ${text}`, sentAt));
   }
 
   #lose(session: Session, text: string): undefined {
@@ -127,23 +135,33 @@ export class SessionLoad extends LoadLoop {
     this.#sessions.delete(session.email);
   }
 
-  async #get(path: string, { email, token }: Session): Promise<{ status: number; text: string }> {
+  async #get(
+    path: string,
+    { email, token }: Session,
+  ): Promise<{ status: number; text: string; sentAt: number }> {
+    const sentAt = Date.now();
     const headers = { 'x-user': email, authorization: `Bearer ${token}` };
     try {
-      const { statusCode, body } = await this.#pool.request({ method: 'GET', path, headers });
-      return { status: statusCode, text: await body.text() };
+      const { statusCode, body } = await this.#pool.request({
+        method: 'GET',
+        path,
+        headers,
+        reset: this.#reset,
+      });
+      return { status: statusCode, text: await body.text(), sentAt };
     } catch (error) {
-      return { status: 0, text: String(error) };
+      return { status: 0, text: String(error), sentAt };
     }
   }
 }
 
-function connect(url: string): Pool {
+function connect(url: string, timeout = ANSWER_TIMEOUT): Pool {
   return new Pool(url, {
     connections: CONNECTIONS,
     pipelining: 1,
-    headersTimeout: ANSWER_TIMEOUT,
-    bodyTimeout: ANSWER_TIMEOUT,
+    connectTimeout: timeout,
+    headersTimeout: timeout,
+    bodyTimeout: timeout,
   });
 }
 
@@ -159,6 +177,6 @@ async function openSession(pool: Pool, email: string, password: string): Promise
   return JSON.parse(text) as Session;
 }
 
-function finding({ email, instance }: Session, text: string): Finding {
-  return { email, instance, at: Date.now(), text };
+function finding({ email, instance }: Session, text: string, sentAt = Date.now()): Finding {
+  return { email, instance, at: Date.now(), sentAt, text };
 }

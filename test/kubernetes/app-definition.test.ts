@@ -187,6 +187,7 @@ const STATUS: Complete<Status> = {
   idle: 'this is a replica site',
   acknowledge: ['visits'],
   refusedPods: [{ part: 'login', reason: 'exceeded quota' }],
+  silentNodes: ['node1'],
   volumesWithoutBackup: ['uploads'],
   state: 'changing',
   jobs: [

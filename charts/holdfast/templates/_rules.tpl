@@ -55,11 +55,11 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [create]
-# The controller restarts database members in order, the primary last.
+# The controller restarts database members in order, the primary last, and replaces the pods of a silent node.
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]
-# A migrator on an unreachable node is marked as failed, so that its Job can continue.
+# On an unreachable node, pods are marked as not ready, and a migrator as failed so that its Job can continue.
 - apiGroups: [""]
   resources: [pods/status]
   verbs: [patch]

@@ -437,6 +437,10 @@ spec:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
                             description: "How long a new instance takes to reach its full share of new users (only for steady without handoff). Default: 0s."
+                          nodeTimeout:
+                            type: string
+                            pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                            description: "How long a silent node may keep its instances, on Kubernetes. Default: 10s."
                           handoff:
                             type: boolean
                             description: "Whether the service implements session handoff, so that sessions survive releases and crashes. Default: false."
@@ -2482,6 +2486,12 @@ spec:
                   items:
                     type: string
                     description: The name of a volume, if the application has no backups.
+                  x-kubernetes-list-type: atomic
+                silentNodes:
+                  type: array
+                  items:
+                    type: string
+                    description: A node that has pods of the App, and does not answer.
                   x-kubernetes-list-type: atomic
                 redundancy:
                   type: array

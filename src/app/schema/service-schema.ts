@@ -117,7 +117,7 @@ const key = z
     ],
   });
 
-const stateful = group('key, table, idle, drain, warmup, handoff', {
+const stateful = group('key, table, idle, drain, warmup, nodeTimeout, handoff', {
   key,
   table: z
     .enum(['steady', 'maglev', 'ring', 'rendezvous'], { error: 'steady, maglev, ring or rendezvous' })
@@ -127,6 +127,9 @@ const stateful = group('key, table, idle, drain, warmup, handoff', {
   drain: duration('0s', LONGEST, '10m').describe('How long a draining instance may keep its users.'),
   warmup: duration('0s', LONGEST, '0s').describe(
     'How long a new instance takes to reach its full share of new users (only for steady without handoff).',
+  ),
+  nodeTimeout: duration('0s', LONGEST, '10s').describe(
+    'How long a silent node may keep its instances, on Kubernetes.',
   ),
   handoff: z
     .boolean({ error: 'true or false' })

@@ -2,7 +2,7 @@
  * Plans the owner table of a service without handoff, on both platforms. Pure.
  *
  * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
- * instance is not.
+ * instance is not, and neither is one on a silent node: its users stay through their sticky sessions, and new ones need not wait.
  */
 import type { Service, TableKind } from '../../app/model.ts';
 import { listed } from '../../base/format.ts';
@@ -120,7 +120,7 @@ function isMember(
     // After a full restart the former owners come back one by one, and keep their slots meanwhile.
     case 'starting':
     case 'unready':
-      return owners.has(instance.id);
+      return owners.has(instance.id) && instance.isNodeSilent !== true;
     case 'leaving':
     case 'stopping':
     case 'dead':

@@ -15,6 +15,7 @@ import { isStanding, withoutAcknowledged } from './standing-warnings.ts';
 export function problemsOf(reported: AppStatus, now?: number): Problem[] {
   const status = withoutAcknowledged(reported);
   const found = withStall(status, [
+    ...(status.silentNodes ?? []).flatMap(ofNode),
     ...(['database', 'router', 'ledger'] as const).flatMap((name) => ofComponent(name, status)),
     ...(status.database.members ?? []).flatMap((member) => ofMember(member, status.database)),
     ...ofComparison(status.database),
@@ -60,6 +61,10 @@ function withStall({ name, problem: stall }: AppStatus, found: readonly Symptom[
   return repeated === undefined || stall === undefined
     ? [...found, ...problem('release', name, stall, { command: 'status' })]
     : found.map((one) => (one === repeated ? { ...one, reason: without(one.part) } : one));
+}
+
+function ofNode(name: string): Symptom[] {
+  return problem('node', `node ${name}`, 'it does not answer', { severity: 'warning', command: 'doctor' });
 }
 
 const EFFECTS = {

@@ -3,6 +3,7 @@
 /** A cause comes before everything that it can explain. Otherwise, what hurts users more comes first. */
 export const KINDS = [
   'stale-status',
+  'node',
   'database-down',
   'router-down',
   'ledger-down',
@@ -87,7 +88,7 @@ export function isFault({ kind }: Symptom): boolean {
   return KINDS.indexOf(kind) < KINDS.indexOf('wait');
 }
 
-const BESIDE_READINESS: readonly Kind[] = ['divergence', 'backup', 'contract', 'warning', 'standing'];
+const BESIDE_READINESS: readonly Kind[] = ['node', 'divergence', 'backup', 'contract', 'warning', 'standing'];
 
 /** Whether it can be the reason why an application is not ready. */
 export function affectsReadiness({ kind }: Symptom): boolean {

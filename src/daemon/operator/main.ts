@@ -15,6 +15,7 @@ import { inClusterConnection } from '../../kube/config/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import { kubeconfigConnection } from '../../kube/config/kubeconfig.ts';
 import { fetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
+import { NodeWatch } from '../../platform/kubernetes/nodes/node-watch.ts';
 import type { Images } from '../../platform/kubernetes/objects/container-settings.ts';
 import { routerStates } from '../../platform/kubernetes/routers/router-states.ts';
 import { sendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
@@ -53,6 +54,7 @@ export async function clusterController(context: DaemonContext): Promise<number>
     routers: routerStates,
     askAgent: fetchAgentReport,
     sendProbe,
+    nodes: env['NODE_NAME'] === undefined ? undefined : new NodeWatch(env['NODE_NAME']),
     metrics,
     log,
     now: Date.now,

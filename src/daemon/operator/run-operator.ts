@@ -7,6 +7,7 @@ import { LoadScaling } from '../../controller/load-scaling.ts';
 import { KeyedQueue } from '../../kube/watch/keyed-queue.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { alreadyExists, isConflict, isNotFound } from '../../kube/kube-error.ts';
+import { keyOf } from '../../kube/kube-object.ts';
 import { lead } from '../../kube/election/leader-election.ts';
 import { reconcileInputs, type ReconcileServices } from '../../platform/kubernetes/reconcile-inputs.ts';
 import { ClusterCache } from '../../platform/kubernetes/cluster-cache.ts';
@@ -15,6 +16,7 @@ import { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-ro
 import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database/upgrade-queue.ts';
 import { SingleAgents, type FetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
 import { probeNamespace, TerminatingNamespaces } from '../../platform/kubernetes/terminating-namespaces.ts';
+import type { NodeWatch } from '../../platform/kubernetes/nodes/node-watch.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../../platform/kubernetes/per-app.ts';
@@ -38,6 +40,7 @@ export interface OperatorDependencies
   /** Absent where the operator cannot reach pods. */
   readonly askAgent?: FetchAgentReport;
   readonly sendProbe?: SendProbe;
+  readonly nodes?: NodeWatch | undefined;
   readonly metrics?: OperatorMetrics;
   /** Returns a number from 0 to 1, so that replicas do not all retry at the same moment. */
   readonly jitter: () => number;
@@ -51,12 +54,17 @@ interface LeaderContext extends OperatorDependencies {
 
 /** Runs until the signal is aborted, and then releases the lease. */
 export async function runOperator(dependencies: OperatorDependencies, signal: AbortSignal): Promise<void> {
-  const { client, namespace, identity, jitter: random, log } = dependencies;
+  const { client, namespace, identity, jitter: random, log, nodes } = dependencies;
   const onError = (error: unknown): void => log('cluster', messageOf(error), 'error');
   const cache = new ClusterCache(client, { namespace, random, onError });
   await cache.start(signal);
   dependencies.onReady();
-  const options = { namespace: client.namespace, name: CONTROLLER_LEASE, identity, random, onError };
+  void nodes?.run(
+    () => cache.pods(),
+    (text, level) => log('cluster', text, level),
+    signal,
+  );
+  const options = { namespace: client.namespace, name: CONTROLLER_LEASE, identity, nodes, random, onError };
   await lead(
     client,
     options,
@@ -123,10 +131,14 @@ async function reconcileAll(
     },
   };
   const forget = cache.onChange((key) => queue.add(key));
+  const forgetNodes = context.nodes?.onChange(() => {
+    for (const { metadata } of cache.apps()) queue.add(keyOf(metadata));
+  });
   try {
     await queue.run(signal);
   } finally {
     forget();
+    forgetNodes?.();
     metrics?.lead(false);
     log('controller', 'is no longer the leader');
   }

@@ -8,6 +8,7 @@ import { RESOURCE_TYPES } from '../kube-object.ts';
 import {
   decide,
   heldLease,
+  isOnSilentNode,
   releasedLease,
   seen,
   type CoordinationLease,
@@ -32,6 +33,10 @@ export class LeaderCandidate {
     return holder === '' ? undefined : holder;
   }
 
+  get isHolderSilent(): boolean {
+    return isOnSilentNode(this.#seen?.lease, this.#claim.nodes);
+  }
+
   /**
    * Makes one attempt to acquire or renew the Lease within `timeout` ms.
    * @returns whether this process now holds it
@@ -44,7 +49,7 @@ export class LeaderCandidate {
     if (await this.#renewUnseen(bound)) return true;
     const lease = await this.#client.get<CoordinationLease>(RESOURCE_TYPES.Lease, this.#claim, bound);
     this.#seen = seen(this.#seen, lease, performance.now());
-    const decision = decide(this.#seen, this.#claim.identity, performance.now());
+    const decision = decide(this.#seen, this.#claim, performance.now());
     return decision.do !== 'wait' && this.#write(decision, bound);
   }
 

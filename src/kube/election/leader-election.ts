@@ -1,13 +1,13 @@
 /**
  * Leader election with a Lease. A leader's term ends, by its own monotonic clock, before another can begin, so a
- * partition or a pause never leaves two processes that both believe they lead. This is not fencing: a request in flight
- * can still arrive late, so every write keeps its precondition.
+ * partition or a pause never leaves two processes that both believe they lead, unless the leader's node is silent
+ * (see `decide`). This is not fencing: a request in flight can still arrive late, so every write keeps its precondition.
  */
 import { OperationError } from '../../base/errors.ts';
 import type { KubeClient } from '../kube-client.ts';
 import { pause } from '../pause.ts';
 import { LeaderCandidate } from './candidate.ts';
-import { LEASE_TIMES, type LeaseTimes } from './lease.ts';
+import { LEASE_TIMES, type KnownNodes, type LeaseTimes } from './lease.ts';
 
 export interface LeaderOptions {
   readonly namespace: string;
@@ -16,6 +16,7 @@ export interface LeaderOptions {
   /** It must be unique for every process, including a restarted one. */
   readonly identity: string;
   readonly times?: LeaseTimes;
+  readonly nodes?: KnownNodes | undefined;
   /** Returns a number from 0 to 1, for jitter between candidates. */
   readonly random: () => number;
   /** Receives the error of a failed attempt, which is then retried. */
@@ -105,8 +106,8 @@ export async function lead(
   signal: AbortSignal,
 ): Promise<void> {
   const times = options.times ?? LEASE_TIMES;
-  const { namespace, name, identity } = options;
-  const candidate = new LeaderCandidate(client, { namespace, name, identity, times });
+  const { namespace, name, identity, nodes } = options;
+  const candidate = new LeaderCandidate(client, { namespace, name, identity, times, nodes });
   const election = { candidate, times, ...options };
   for (;;) {
     const term = await campaign(election, signal);
@@ -132,7 +133,8 @@ async function campaign(election: Election, signal: AbortSignal): Promise<Leader
     } catch (error) {
       if (!signal.aborted) onError(error);
     }
-    await pause(times.retry * (1 + random() / 5), signal).catch(() => undefined);
+    const interval = candidate.isHolderSilent ? times.retry / 5 : times.retry;
+    await pause(interval * (1 + random() / 5), signal).catch(() => undefined);
   }
   return undefined;
 }

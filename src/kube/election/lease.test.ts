@@ -18,22 +18,22 @@ function leaseOf(holder: string, version = '1'): CoordinationLease {
 }
 
 test('a lease that does not exist is created', () => {
-  assert.deepEqual(decide({ lease: undefined, since: 0 }, 'me', 0), { do: 'create' });
+  assert.deepEqual(decide({ lease: undefined, since: 0 }, claim, 0), { do: 'create' });
 });
 
 test('our own lease is renewed, however old it is', () => {
-  assert.deepEqual(decide({ lease: leaseOf('me'), since: 0 }, 'me', 1_000_000), { do: 'renew' });
+  assert.deepEqual(decide({ lease: leaseOf('me'), since: 0 }, claim, 1_000_000), { do: 'renew' });
 });
 
 test('another holder’s lease is left alone until it has been seen unchanged for its whole duration', () => {
   const lease = leaseOf('other');
-  assert.deepEqual(decide({ lease, since: 1_000 }, 'me', 15_999), { do: 'wait', holder: 'other' });
-  assert.deepEqual(decide({ lease, since: 1_000 }, 'me', 16_000), { do: 'take' });
+  assert.deepEqual(decide({ lease, since: 1_000 }, claim, 15_999), { do: 'wait', holder: 'other' });
+  assert.deepEqual(decide({ lease, since: 1_000 }, claim, 16_000), { do: 'take' });
 });
 
 test('a released lease is taken immediately', () => {
   const lease = releasedLease(leaseOf('other'), 0);
-  assert.deepEqual(decide({ lease, since: 0 }, 'me', 0), { do: 'take' });
+  assert.deepEqual(decide({ lease, since: 0 }, claim, 0), { do: 'take' });
 });
 
 test('an observed renewal restarts the wait, whatever times the lease contains', () => {
@@ -42,7 +42,7 @@ test('an observed renewal restarts the wait, whatever times the lease contains',
   assert.equal(same.since, 0);
   const renewed = seen(same, leaseOf('other', '2'), 14_000);
   assert.equal(renewed.since, 14_000);
-  assert.equal(decide(renewed, 'me', 16_000).do, 'wait');
+  assert.equal(decide(renewed, claim, 16_000).do, 'wait');
 });
 
 test('a lease that was deleted and recreated counts as new', () => {
@@ -62,4 +62,14 @@ test('taking a lease counts as a leader transition, and renewing it does not', (
 
 test('a lease is written with the observed version as its precondition', () => {
   assert.equal(heldLease(leaseOf('other', '7'), claim, 0).metadata.resourceVersion, '7');
+});
+
+test('a holder on a silent node is replaced once it has missed a renewal', () => {
+  const nodes = (own: string, ...silent: string[]) => ({ own, silent: new Set(silent) });
+  const lease = heldLease(undefined, { ...claim, identity: 'other', nodes: nodes('a') }, 0);
+  const decided = (now: number, silent: string, seenLease = lease) =>
+    decide({ lease: seenLease, since: 0 }, { ...claim, nodes: nodes('b', silent) }, now).do;
+  assert.deepEqual([decided(1_999, 'a'), decided(2_000, 'a'), decided(2_000, 'c')], ['wait', 'take', 'wait']);
+  const ofPreviousRelease = heldLease(lease, { ...claim, identity: 'third' }, 0);
+  assert.equal(decided(2_000, 'a', ofPreviousRelease), 'wait');
 });

@@ -2,7 +2,7 @@
  * Decides what a candidate does with the Lease that it sees (coordination.k8s.io/v1). The clocks of two machines are
  * never compared: a Lease has expired when this process has seen it unchanged for its whole duration, by its own clock.
  */
-import type { KubeObject } from '../kube-object.ts';
+import type { KubeObject, ObjectMeta } from '../kube-object.ts';
 
 export interface CoordinationLease extends KubeObject {
   readonly spec?: {
@@ -25,7 +25,16 @@ export interface LeaseTimes {
   readonly retry: number;
 }
 
-export const LEASE_TIMES: LeaseTimes = { duration: 15_000, renewDeadline: 10_000, retry: 2_000 };
+export const LEASE_TIMES: LeaseTimes = { duration: 15_000, renewDeadline: 10_000, retry: 1_000 };
+
+/** The annotation that names the holder's node. */
+const HOLDER_NODE = 'holdfast.dev/node';
+
+/** What a candidate knows about the cluster's nodes. */
+export interface KnownNodes {
+  readonly own: string;
+  readonly silent: { has(node: string): boolean };
+}
 
 /** The Lease as last read, and since when it has had this version, in ms on a monotonic clock. */
 export interface SeenLease {
@@ -37,14 +46,31 @@ export type LeaseDecision =
   | { readonly do: 'create' | 'renew' | 'take' }
   | { readonly do: 'wait'; readonly holder: string };
 
-/** `now` must be from the same clock as `since`. */
-export function decide({ lease, since }: SeenLease, identity: string, now: number): LeaseDecision {
+/**
+ * A holder on a silent node that has also missed a renewal is not waited for: two observers then agree that it is gone.
+ * @param now from the same clock as `since`
+ */
+export function decide(
+  { lease, since }: SeenLease,
+  { identity, times, nodes }: LeaseClaim,
+  now: number,
+): LeaseDecision {
   if (lease === undefined) return { do: 'create' };
   const holder = lease.spec?.holderIdentity ?? '';
   if (holder === identity) return { do: 'renew' };
-  const duration = (lease.spec?.leaseDurationSeconds ?? 0) * 1_000;
-  if (holder === '' || now - since >= duration) return { do: 'take' };
+  const patience = isOnSilentNode(lease, nodes) ? 2 * times.retry : durationOf(lease);
+  if (holder === '' || now - since >= patience) return { do: 'take' };
   return { do: 'wait', holder };
+}
+
+function durationOf({ spec }: CoordinationLease): number {
+  return (spec?.leaseDurationSeconds ?? 0) * 1_000;
+}
+
+/** The annotation counts only for the holder that wrote it, because the previous release leaves it as it is. */
+export function isOnSilentNode(lease: CoordinationLease | undefined, nodes: KnownNodes | undefined): boolean {
+  const [holder, node = ''] = lease?.metadata.annotations?.[HOLDER_NODE]?.split('@') ?? [];
+  return holder === lease?.spec?.holderIdentity && nodes?.silent.has(node) === true;
 }
 
 /** Records a read, and keeps `since` if the version is unchanged. */
@@ -63,6 +89,7 @@ export interface LeaseClaim {
   readonly name: string;
   readonly identity: string;
   readonly times: LeaseTimes;
+  readonly nodes?: KnownNodes | undefined;
 }
 
 /**
@@ -81,7 +108,7 @@ export function heldLease(
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
-    metadata: before?.metadata ?? { namespace, name },
+    metadata: withHolderNode(before?.metadata ?? { namespace, name }, claim),
     spec: {
       ...rest,
       holderIdentity: identity,
@@ -91,6 +118,11 @@ export function heldLease(
       leaseTransitions: isOurs || before === undefined ? leaseTransitions : leaseTransitions + 1,
     },
   };
+}
+
+function withHolderNode(metadata: ObjectMeta, { identity, nodes }: LeaseClaim): ObjectMeta {
+  if (nodes === undefined) return metadata;
+  return { ...metadata, annotations: { ...metadata.annotations, [HOLDER_NODE]: `${identity}@${nodes.own}` } };
 }
 
 /** Returns the released Lease, which the next candidate can take immediately. */

@@ -9,7 +9,7 @@ import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../..
 import { Informer, type InformerOptions } from '../../kube/watch/informer.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
-import type { AppObject } from './observe/kinds.ts';
+import type { AppObject, Pod } from './observe/kinds.ts';
 import { nodeSummary } from './observe/placement.ts';
 import { FAILED_CREATE } from './observe/pod-refusal.ts';
 import { withPackedTable } from './packed-table.ts';
@@ -81,6 +81,10 @@ export class ClusterCache {
 
   apps(): AppObject[] {
     return this.#of<AppObject>('App').all();
+  }
+
+  pods(): Pod[] {
+    return this.#of<Pod>('Pod').all();
   }
 
   app(key: string): AppObject | undefined {

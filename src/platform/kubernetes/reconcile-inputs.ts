@@ -17,6 +17,8 @@ import { hasOwnDatabase, recordSteps } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { ConfigMapStateStore } from './state/config-map-state-store.ts';
+import { asUnreachable, lostPodSteps } from './nodes/lost-pods.ts';
+import type { NodeWatch } from './nodes/node-watch.ts';
 import { ownerOf } from './objects/manifest.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import { databaseServers, namesOf, ANNOTATIONS } from './objects/names.ts';
@@ -24,7 +26,7 @@ import { issuedSecret } from './objects/router-ingress.ts';
 import { userObjectsOf, type UserObjectRef } from './objects/user-objects.ts';
 import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/container-settings.ts';
-import type { AppObject, ConfigMap, Deployment, Pod, Secret } from './observe/kinds.ts';
+import type { AppObject, ConfigMap, Deployment, Node, Pod, Secret } from './observe/kinds.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
 import { jobReplacements, podRetries, refusedWorkloads } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
@@ -35,7 +37,7 @@ export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
   readonly store: ConfigMapStateStore;
   readonly latest: App | UserError;
-  /** The steps for the database's data record, the owners of claims, volume agents, the backup's notes, and refused pods. */
+  /** The steps for pods on silent nodes, the database's data record, the owners of claims, volume agents, the backup's notes, and refused pods. */
   readonly upkeep: Upkeep<ClusterUpkeepStep>;
 }
 
@@ -54,6 +56,7 @@ export interface ReconcileServices {
   readonly databaseTurns: DatabaseUpgradeQueue;
   /** Absent if the controller cannot reach pods. */
   readonly agents?: SingleAgents | undefined;
+  readonly nodes?: Pick<NodeWatch, 'silent'> | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly loadLooks: PerApp<LoadSampler>;
   readonly computed: PerApp<ReconcileCache>;
@@ -68,7 +71,7 @@ export async function reconcileInputs(
   context: ReconcileServices,
   object: AppObject,
 ): Promise<ReconcileInputs> {
-  const { client, cache, loadLooks, sessions, agents, probes, ...shared } = context;
+  const { client, cache, loadLooks, sessions, agents, nodes, probes, ...shared } = context;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
   const computed = context.computed.of(key);
@@ -76,7 +79,12 @@ export async function reconcileInputs(
   const app = desired instanceof UserError ? undefined : desired;
   const cached = cache.view();
   const failed = await computed.output.completed(client, cached.of<Pod>('Pod', { namespace, name }));
-  const view = cached.with([...failed, ...refusedWorkloads(cached, { namespace, name })]);
+  const silent = silentOf(nodes);
+  const view = cached.with([
+    ...failed,
+    ...refusedWorkloads(cached, { namespace, name }),
+    ...asUnreachable(cached.all<Node>('Node'), silent),
+  ]);
   const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
   const store = new ConfigMapStateStore({
     client,
@@ -121,7 +129,9 @@ export async function reconcileInputs(
   const record = { ...known, memory: defined({ active, accepted }), stamp: agent?.stamp };
   const deleteData = object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true';
   const retries = podRetries(view.of<Deployment>('Deployment', known), known.now);
+  const lost = lostPodSteps({ app: current, pods: view.of('Pod', known), silent, now: known.now });
   const upkeep = [
+    ...lost.steps,
     ...(hasOwnDatabase(current) ? recordSteps(record) : []),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
@@ -133,8 +143,16 @@ export async function reconcileInputs(
     platform,
     store,
     latest: desired,
-    upkeep: { steps: upkeep, pause: retries.pause, apply: (step) => asStep(applyUpkeep(client, step)) },
+    upkeep: {
+      steps: upkeep,
+      pause: Math.min(retries.pause, lost.pause),
+      apply: (step) => asStep(applyUpkeep(client, step)),
+    },
   };
+}
+
+function silentOf(nodes: ReconcileServices['nodes']): ReadonlyMap<string, number> {
+  return nodes?.silent ?? new Map();
 }
 
 function singlePod(app: App | undefined, view: ClusterView, namespace: string): Pod | undefined {

@@ -56,7 +56,7 @@ export function responseOf(id: string, result: PollResult | undefined): PollResu
 
 /** Returns undefined for an instance whose run has ended, even if its pod or its name still exists. */
 export function sessionOf(
-  { id, host, port }: InstanceObservation,
+  { id, host, port, isNodeSilent }: InstanceObservation,
   result: PollResult,
   { members, byIncarnation }: TableLiveness,
 ): SessionObservation | undefined {
@@ -66,7 +66,8 @@ export function sessionOf(
   // A refused connection counts as unresponsive, not as dead. The successor of an instance that may be alive must wait
   // until that instance is no longer allowed to respond.
   const isSilent = result.isSilent || result.isRefused === true;
-  if (answer === undefined) return { isSilent };
+  // A new leader has no answers yet, but need not wait for one from a silent node.
+  if (answer === undefined) return { isSilent: isSilent || isNodeSilent === true };
   const url = `http://${inUrl(host)}:${PORTS.sessions}`;
   const http = `http://${inUrl(host)}:${port}`;
   return { isSilent, answer, member: { id, incarnation: answer.incarnation, url, http } };

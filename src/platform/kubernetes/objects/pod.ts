@@ -33,7 +33,7 @@ export interface PodOptions extends PodFields {
   readonly deadNodeSeconds?: number | 'cluster-default';
 }
 
-const DEAD_NODE_SECONDS = 5;
+export const DEAD_NODE_SECONDS = 5;
 
 /** Kubernetes counts this sysctl as safe, because it affects only the pod's own network namespace. */
 const UNPRIVILEGED_PORTS = { name: 'net.ipv4.ip_unprivileged_port_start', value: '0' };

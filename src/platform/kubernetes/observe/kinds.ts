@@ -62,6 +62,7 @@ export interface Pod extends KubeObject {
     readonly nodeName?: string;
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly affinity?: Readonly<Record<string, unknown>>;
+    readonly tolerations?: readonly { readonly key?: string; readonly tolerationSeconds?: number }[];
     readonly initContainers?: readonly ContainerSpec[];
     readonly containers?: readonly ContainerSpec[];
     readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[];

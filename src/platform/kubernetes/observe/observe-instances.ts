@@ -75,7 +75,10 @@ function observePod(
       rank: rankOf(pod),
       runsSince: runsSince(pod),
       attemptedAt: state === 'starting' ? attemptedAt(pod, main) : undefined,
-      mayRun: state === 'dead' && isOnUnreachableNode(pod, silent) ? true : undefined,
+    }),
+    ...(isOnUnreachableNode(pod, silent) && {
+      isNodeSilent: true,
+      ...(state === 'dead' && { mayRun: true }),
     }),
   };
 }
@@ -152,7 +155,7 @@ function stateOf(pod: Pod, main: ContainerStatus | undefined, silent: ReadonlySe
   if (pod.metadata.deletionTimestamp !== undefined)
     return isOnUnreachableNode(pod, silent) ? 'dead' : leavingState(main);
   if (pod.status?.phase === 'Failed') return 'dead';
-  if (isConditionTrue(pod, 'Ready')) return 'ready';
+  if (isConditionTrue(pod, 'Ready')) return isOnUnreachableNode(pod, silent) ? 'unready' : 'ready';
   return main?.started === true ? 'unready' : 'starting';
 }
 

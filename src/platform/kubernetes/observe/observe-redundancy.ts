@@ -1,4 +1,5 @@
 /** Finds the missing redundancy that could make a working application go down at the next failure. Pure. */
+import { defined, nonEmpty } from '../../../base/defined.ts';
 import type { DatabaseObservation, RedundancyObservation } from '../../observation.ts';
 import { isConditionTrue, unreachableNodes, type Deployment, type Node, type Pod } from './kinds.ts';
 import { sharedNodes } from './placement.ts';
@@ -15,9 +16,12 @@ export interface RedundancyInput {
 
 export function observeRedundancy(input: RedundancyInput): RedundancyObservation {
   const { database, pods, nodes } = input;
+  const unfinished = pods.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
+  const used = new Set(unfinished.map(({ spec }) => spec.nodeName));
   return {
     degraded: [...degradedDatabase(database), ...degraded('router', input), ...degraded('ledger', input)],
     sharedNodes: sharedNodes(pods, nodes),
+    ...defined({ silentNodes: nonEmpty([...unreachableNodes(nodes).intersection(used)].toSorted()) }),
   };
 }
 

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { App } from '../../../app/model.ts';
+import { labelsOf } from '../objects/names.ts';
+import type { Pod } from '../observe/kinds.ts';
+import { lostPodSteps } from './lost-pods.ts';
+
+const app = {
+  services: [{ name: 'web' }, { name: 'login', stateful: { nodeTimeout: 20_000 } }],
+} as unknown as App;
+
+function pod(part: string, nodeName: string, { owner = 'ReplicaSet', spec = {}, status = {} } = {}): Pod {
+  const service = app.services.find(({ name }) => name === part)?.name;
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: `${part}-${nodeName}`,
+      labels: labelsOf('shop', part, service),
+      ownerReferences: [{ apiVersion: 'apps/v1', kind: owner, name: part, uid: '' }],
+    },
+    spec: {
+      nodeName,
+      tolerations: [{ key: 'node.kubernetes.io/unreachable', tolerationSeconds: 5 }],
+      ...spec,
+    },
+    status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], ...status },
+  };
+}
+
+/** The steps when node b has been silent for this many seconds. */
+function stepsAfter(seconds: number, ...pods: Pod[]): string[] {
+  const { steps } = lostPodSteps({ app, pods, silent: new Map([['b', seconds * 1_000]]), now: 0 });
+  return steps.map((step) => `${step.kind} ${'ref' in step ? step.ref.name : ''}`);
+}
+
+test('a router or a stateless instance is withdrawn and replaced at once', () => {
+  for (const part of ['router', 'web'])
+    assert.deepEqual(stepsAfter(3, pod(part, 'a'), pod(part, 'b')), [`patch ${part}-b`, `delete ${part}-b`]);
+});
+
+test('a stateful instance is withdrawn at once, and replaced after its nodeTimeout', () => {
+  const pods = [pod('login', 'a'), pod('login', 'b')];
+  assert.deepEqual(stepsAfter(19, ...pods), ['patch login-b']);
+  assert.deepEqual(stepsAfter(20, ...pods), ['patch login-b', 'delete login-b']);
+});
+
+test('the last ready pod of a part is not withdrawn, and is waited for', () => {
+  const pods = [pod('router', 'a'), pod('web', 'a', { status: { conditions: [] } }), pod('web', 'b')];
+  assert.deepEqual(stepsAfter(9, ...pods), []);
+  assert.deepEqual(stepsAfter(10, ...pods), ['delete web-b']);
+});
+
+test('a replacement that was scheduled onto the silent node is requested again', () => {
+  const pending = pod('login', 'b', { status: { phase: 'Pending', conditions: [] } });
+  assert.deepEqual(stepsAfter(3, pending), ['delete login-b']);
+});
+
+test('a pod with a volume, an identity or a toleration of its own is only withdrawn', () => {
+  for (const more of [
+    { owner: 'StatefulSet' },
+    { spec: { volumes: [{ persistentVolumeClaim: { claimName: 'files' } }] } },
+    { spec: { tolerations: [{ key: 'node.kubernetes.io/unreachable' }] } },
+  ])
+    assert.deepEqual(stepsAfter(100, pod('web', 'a'), pod('web', 'b', more)), ['patch web-b']);
+});

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NodeSilence, ROUND_MS, SILENT_ROUNDS, type ProbeTarget } from './node-silence.ts';
+
+const pod = (host: string, more = {}): ProbeTarget => ({
+  node: host.charAt(0),
+  host,
+  port: 1,
+  isOwn: true,
+  isTerminating: false,
+  ...more,
+});
+const PODS = ['a1', 'b1', 'b2', 'c1'].map((host) => pod(host));
+
+/** Runs rounds in which the pods whose names begin with one of `mute` do not answer. */
+function after(silence: NodeSilence, rounds: number, mute: string[] = [], pods = PODS): string[] {
+  for (let round = 0; round < rounds; round += 1)
+    for (const target of silence.nextRound(pods))
+      if (!mute.some((name) => target.host.startsWith(name))) silence.answered(target);
+  return [...silence.silent().keys()];
+}
+
+function onNodeA(pods = PODS): NodeSilence {
+  const silence = new NodeSilence('a');
+  after(silence, 2, [], pods);
+  return silence;
+}
+
+test('a node is silent after five missed rounds, and no longer with its first answer', () => {
+  const silence = onNodeA();
+  assert.deepEqual(after(silence, SILENT_ROUNDS, ['b']), []);
+  assert.deepEqual(after(silence, 1, ['b']), ['b']);
+  assert.equal(silence.silent().get('b'), SILENT_ROUNDS * ROUND_MS);
+  assert.deepEqual(after(silence, 1), []);
+});
+
+test('one pod that answers is enough for its node', () => {
+  assert.deepEqual(after(onNodeA(), 20, ['b1']), []);
+});
+
+test('an isolated observer concludes nothing, also while its connections return one by one', () => {
+  const silence = onNodeA();
+  for (let round = 0; round < 40; round += 1) assert.deepEqual(after(silence, 1, ['b', 'c']), []);
+  assert.deepEqual(after(silence, SILENT_ROUNDS, ['b']), []);
+});
+
+test('of two nodes, neither is found silent', () => {
+  const two = PODS.filter(({ node }) => node !== 'c');
+  assert.deepEqual(after(onNodeA(two), 20, ['b'], two), []);
+});
+
+test('a pod that never answered, or that terminates, makes no node silent', () => {
+  assert.deepEqual(after(new NodeSilence('a'), 20, ['b']), []);
+  const others = PODS.filter(({ node }) => node !== 'b');
+  assert.deepEqual(after(onNodeA(), 20, ['b'], [...others, pod('b3')]), []);
+  assert.deepEqual(after(onNodeA(), 20, ['b'], [...others, pod('b1', { isTerminating: true })]), []);
+});
+
+test('a silent node stays so when its pods are deleted', () => {
+  const silence = onNodeA();
+  after(silence, SILENT_ROUNDS + 1, ['b']);
+  const deleted = PODS.map((one) => ({ ...one, isTerminating: one.node === 'b' }));
+  assert.deepEqual(after(silence, 20, ['b'], deleted), ['b']);
+});
+
+test("at rest each other node gets one probe, which spares the user's pods if it can", () => {
+  const pods = [...PODS, pod('c2', { isOwn: false })];
+  const silence = onNodeA(pods);
+  const probed = silence.nextRound(pods).map(({ node, isOwn }) => `${node} ${isOwn}`);
+  assert.deepEqual(probed, ['b true', 'c true']);
+});
