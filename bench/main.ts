@@ -23,6 +23,7 @@ import { ledgerMany } from './ledger-many.ts';
 import { ledgerServers } from './ledger-servers.ts';
 import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
+import { lostNode } from './lost-node.ts';
 import { migration, migrationSize } from './migration.ts';
 import { overload } from './overload.ts';
 import { pods } from './pods.ts';
@@ -60,6 +61,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,
   'ledger-many': ledgerMany,
+  'lost-node': lostNode,
   migration,
   'migration-size': migrationSize,
   backfill,

@@ -38,7 +38,10 @@ resources:
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
-tolerations: []
+# Kubernetes' default would leave a controller on a lost node for five minutes.
+tolerations:
+  - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 5 }
+  - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 5 }
 affinity: {}
 priorityClassName: ''
 

@@ -18,7 +18,7 @@ import { durationOf } from './duration-option.ts';
 import { runLoseSiteDrill, LOSE_SITE_DRILL } from '../client/site/drill.ts';
 
 export interface DrillOptions extends CommonOptions, LoadTestOptions {
-  /** Uncordons a node. This is the undo command of `drain-node`. */
+  /** Uncordons a node. This is the undo command of `drain-node` and `lose-node`. */
   readonly releaseNode?: string;
   /** `SERVICE=IMAGE`: restores an image. This is the undo command of `bad-release`. */
   readonly takeBack?: string;

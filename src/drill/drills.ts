@@ -1,5 +1,5 @@
 /** The catalogue of drills: what each does to a running installation, and what its users may notice. */
-import { FAULT_SECONDS } from './faults/temporary-faults.ts';
+import { FAULT_SECONDS, NODE_LOSS_SECONDS } from './faults/temporary-faults.ts';
 import { DRILL_FAILURES } from '../scaling/canary/drill-canary.ts';
 
 export const DRILL_NAMES = [
@@ -18,6 +18,7 @@ export const DRILL_NAMES = [
   'kill-migrator',
   'kill-ledger',
   'drain-node',
+  'lose-node',
   'bad-release',
   'bad-canary',
 ] as const;
@@ -131,6 +132,12 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     noticed: 'nothing; some responses take longer',
     mayFail: false,
   },
+  'lose-node': {
+    does: 'cordons a node with instances, force-deletes those, and freezes its routers, ledgers and database servers (SIGSTOP)',
+    noticed: `requests may fail for ${NODE_LOSS_SECONDS} s`,
+    mayFail: true,
+    writesTo: 'database',
+  },
   'bad-release': {
     does: 'releases an image that does not exist, waits for the automatic rollback, and restores the previous image in the App',
     noticed: 'nothing',
@@ -156,7 +163,7 @@ const ON_CLUSTER: Readonly<Partial<Record<DrillName, Pick<Drill, 'does'>>>> = {
 
 /** The drills that a platform lacks. Freezing an instance needs a shell, which its image may not have. */
 const MISSING: Readonly<Record<DrillPlatform, readonly DrillName[]>> = {
-  machine: ['drain-node', 'bad-release'],
+  machine: ['drain-node', 'lose-node', 'bad-release'],
   cluster: ['freeze-instance'],
 };
 

@@ -83,6 +83,7 @@ function isDown({ state }: { readonly state: string }): boolean {
 
 /** A busy machine has faults of its own, but none of them is worse than a database that is down. */
 function mayComeFirst(first: Problem, broken: readonly string[], { database }: AppStatus): boolean {
-  if (broken.includes('database') && isDown(database)) return first.kind === 'stale-status';
+  if (broken.includes('database') && isDown(database))
+    return first.kind === 'stale-status' || first.kind === 'node';
   return isFault(first) || (first.kind === 'wait' && broken.length === 0);
 }

@@ -23,7 +23,7 @@ export interface Finding {
   /** When the answer came; ms since the epoch. */
   readonly at: number;
   /** When the request that failed was sent. */
-  readonly sentAt?: number;
+  readonly sentAt: number;
   /** Where the session was last seen. */
   readonly instance: string;
   readonly text: string;

@@ -21,6 +21,7 @@ const MOVED: Readonly<Record<string, RegExp>> = {
   // Kubernetes chooses the pod that goes.
   scale: /^(has stopped, is new)?$/,
   'drain-node': /^has stopped, is new(, is the primary)?$/,
+  'lose-node': /^has stopped, is new(, is the primary)?$/,
   switchover: /^is the primary$/,
   'kill-primary': /^is the primary$/,
   'freeze-primary': /^is the primary$|stays the primary, because/,

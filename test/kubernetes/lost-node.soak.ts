@@ -1,139 +1,93 @@
-/**
- * Switches nodes off under the example, with Kubernetes' stock timing. Users enter through the routers' Service, with new and with kept
- * connections, and retry nothing. It needs a test cluster of its own.
- */
+/** Switches off, partitions, freezes and drains the nodes under the example. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { CoordinationLease } from '../../src/kube/election/lease.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { CONTROLLER_LEASE } from '../../src/platform/kubernetes/objects/names.ts';
-import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { logIn, SessionLoad } from '../example/session-load.ts';
-import { inSoak } from '../support/soak.ts';
-import { Community } from './support/community.ts';
-import { DeployedFolder } from './support/deployed-folder.ts';
-import { migrationsWithMembers } from './support/example.ts';
-import { CONTROLLER_NAMESPACE, startHoldfast, type Holdfast } from './support/holdfast.ts';
-import { crew, everybodyAnswers, logInsWork, PASSWORD } from './support/members.ts';
-import { shopFolder } from './support/shop-folder.ts';
+import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
+import { NodeLoss, NODES, type NODE_FAULTS, type Users } from './support/node-loss.ts';
 import { isReady, READY_WITHIN } from './support/test-app.ts';
 
-const NODES = ['node1', 'node2', 'node3'];
-const ROUNDS = Number(process.env['LOST_NODES'] ?? inSoak(3, 1));
-/** A user gives up after this many ms. */
-const PATIENCE = 3_000;
+describe("a lost node, with Kubernetes' stock timing", () => {
+  let loss: NodeLoss;
+  before(async () => void (loss = await NodeLoss.start()));
+  beforeEach(() => loss.untilWhole());
+  after(() => loss[Symbol.asyncDispose]());
 
-describe('a lost node', () => {
-  const resources = new AsyncDisposableStack();
-  let holdfast: Holdfast;
-  let app: Community;
-  let cli: DeployedFolder;
-
-  before(async () => {
-    holdfast = resources.use(
-      await startHoldfast({ nodes: NODES.length, env: { HOLDFAST_CLUSTER_TIMING: 'stock' } }),
-    );
-    app = resources.use(await Community.in(holdfast, 'lost-node', await migrationsWithMembers()));
-    cli = new DeployedFolder(holdfast, resources.use(await shopFolder(holdfast.cluster)), app.namespace);
-    await app.apply(({ services, database }) => {
-      services.community.instances = { min: 2, max: 2 };
-      Object.assign(database, { topology: 'replication', memory: '32Mi' });
-    });
-    await app.quiet(2 * READY_WITHIN);
-  });
-  after(() => resources.disposeAsync());
-
-  async function nodeOfLeader(): Promise<string> {
-    const namespace = CONTROLLER_NAMESPACE;
-    const lease = await holdfast.client.get<CoordinationLease>(RESOURCE_TYPES.Lease, {
-      namespace,
-      name: CONTROLLER_LEASE,
-    });
-    const name = lease?.spec?.holderIdentity ?? '';
-    return (await holdfast.client.get<Pod>(RESOURCE_TYPES.Pod, { namespace, name }))?.spec.nodeName ?? '';
-  }
-
-  async function nodeOfPrimary(): Promise<string> {
-    const primary = (await app.state()).database?.members?.find(({ role }) => role === 'primary');
-    return (
-      (await app.readyPod('database', ({ metadata }) => metadata.name === primary?.id)).spec.nodeName ?? ''
-    );
-  }
-
-  const nodeOf = async (part: string): Promise<string> => (await app.readyPod(part)).spec.nodeName ?? '';
-  const victims = [
-    nodeOfLeader,
-    nodeOfPrimary,
-    () => nodeOf('router'),
-    () => nodeOf('login'),
-    () => nodeOf('ledger'),
-  ];
-
-  async function startLoads(): Promise<SessionLoad[]> {
-    const url = await app.url();
-    await logInsWork(url);
-    const start = async (isUnpooled: boolean, index: number): Promise<SessionLoad> => {
-      const sessions = await logIn(url, crew(index, 10), PASSWORD);
-      return new SessionLoad({ url, sessions, think: 1_000, isUnpooled, timeout: PATIENCE });
-    };
-    return Promise.all([true, false].map(start));
-  }
-
-  async function untilWhole(dead?: string): Promise<void> {
-    for (const part of ['router', 'ledger', 'login', 'community'])
-      await app.until(`${part} has two pods again`, READY_WITHIN, async () => {
-        const pods = (await app.pods(part)).filter(isReady);
-        return pods.filter(({ spec }) => spec.nodeName !== dead).length >= 2;
-      });
-  }
-
-  async function lose(t: TestContext, node: string): Promise<void> {
-    const had = [
-      ...(await app.pods())
-        .filter(({ spec }) => spec.nodeName === node)
-        .map(({ metadata }) => metadata.labels?.['app.kubernetes.io/name']),
-      ...((await nodeOfLeader()) === node ? ['leader'] : []),
-      ...((await nodeOfPrimary()) === node ? ['primary'] : []),
-    ];
-    await using stack = new AsyncDisposableStack();
-    const loads = (await startLoads()).map((load) => stack.use(load));
-    const number = NODES.indexOf(node) + 1;
+  /** Everybody must be served again before Kubernetes has noticed. */
+  async function lose(t: TestContext, role: string, fault: keyof typeof NODE_FAULTS): Promise<Users> {
+    const node = await loss.nodeOf(role);
+    const roles = (await loss.roles()).get(node);
+    await using users = await loss.users(node);
     const began = Date.now();
-    await holdfast.cluster.killNode(number);
-    stack.defer(() => holdfast.cluster.reviveNode(number));
-    await app.until('its pods are withdrawn', READY_WITHIN, async () =>
-      (await app.pods()).every((pod) => pod.spec.nodeName !== node || !isReady(pod)),
-    );
-    const withdrawn = Date.now();
-    const database = (await app.pods('database')).find(({ spec }) => spec.nodeName === node);
-    const reason = database?.status?.conditions?.find(({ type }) => type === 'Ready')?.reason;
-    assert.equal(reason, 'NodeSilent', 'Holdfast has withdrawn them, and not Kubernetes');
-    await untilWhole(node);
-    const whole = Date.now();
-    const { stdout } = await cli.run('status');
-    assert.match(stdout.split('\n')[1] ?? '', new RegExp(`node ${node}: it does not answer`), stdout);
-    for (const load of [...loads, ...loads, ...loads]) await everybodyAnswers(load);
-    const seconds = (at: number): string => `${((at - began) / 1_000).toFixed(1)} s`;
-    const failures = loads.map(({ failed }) => {
-      const last = failed.toSorted((a, b) => (a.sentAt ?? 0) - (b.sentAt ?? 0)).at(-1);
-      return `${failed.length} failed, the last sent after ${seconds(last?.sentAt ?? began)} (${last?.text.slice(0, 70)})`;
-    });
+    {
+      await using outage = new AsyncDisposableStack();
+      outage.use(await loss.lose(node, fault));
+      await loss.untilWithdrawn(node);
+      const withdrawn = (Date.now() - began) / 1_000;
+      await users.untilServed();
+      assert.equal(await loss.isNoticedByKubernetes(node), false);
+      const { stdout } = await loss.cli.run('status');
+      assert.match(stdout.split('\n')[1] ?? '', new RegExp(`node ${node}: it does not answer`), stdout);
+      await loss.untilReplaced(node);
+      t.diagnostic(
+        `${roles?.join(', ')}: withdrawn after ${withdrawn} s, replaced after ${(Date.now() - began) / 1_000} s`,
+      );
+    }
+    await loss.untilWhole();
+    await users.untilServed();
     t.diagnostic(
-      `${had.join(', ')}: withdrawn after ${seconds(withdrawn)}, replaced after ${seconds(whole)}`,
+      `failing for ${JSON.stringify(users.failingFor(began))}; the last: ${users.failed.at(-1)?.text}`,
     );
-    t.diagnostic(`new connections: ${failures[0]}; kept ones: ${failures[1]}`);
-    assert.deepEqual(
-      loads.flatMap(({ lost }) => lost),
-      [],
-    );
+    assert.deepEqual(await loss.lostPayments(users), []);
+    return users;
   }
 
-  for (let round = 0; round < ROUNDS; round += 1)
-    it(`leaves the Services before Kubernetes notices, loses no session, and returns (${round + 1})`, async (t) => {
-      await untilWhole();
-      await cli.untilHealthy('database');
-      await app.quiet();
-      await lose(t, await (victims[round % victims.length] ?? nodeOfLeader)());
-      await app.says('FullyReplicated', 'True');
+  for (const [role, fault] of [
+    ['leader', 'off'],
+    ['primary', 'partitioned'],
+    ['login', 'frozen'],
+  ] as const)
+    it(`loses no session and no payment when the node of the ${role} is ${fault}, and returns`, async (t) => {
+      assert.deepEqual((await lose(t, role, fault)).lost, []);
     });
+
+  it('withdraws nothing while the API server is down', async () => {
+    const readySince = async (): Promise<unknown[]> =>
+      (await loss.app.pods())
+        .filter(isReady)
+        .map(({ metadata, status }) => [
+          metadata.uid,
+          status?.conditions?.find(({ type }) => type === 'Ready'),
+        ]);
+    const before = await readySince();
+    await using users = await loss.users();
+    await loss.holdfast.cluster.stopApiServer();
+    for (let count = 0; count < 4; count += 1) await users.untilServed();
+    await loss.holdfast.cluster.startApiServer();
+    await loss.untilWhole();
+    assert.deepEqual([await readySince(), users.failed, users.lost], [before, [], []]);
+  });
+
+  it('fails no request while each node is drained in turn', async () => {
+    const { cluster } = loss.holdfast;
+    await using users = await loss.users('', READY_WITHIN);
+    for (const node of NODES) {
+      await cluster.kubectl(['drain', node, '--ignore-daemonsets', '--delete-emptydir-data']);
+      await cluster.kubectl(['uncordon', node]);
+      await loss.untilWhole();
+    }
+    await users.untilServed();
+    assert.deepEqual([users.failed, users.writer.refused, users.lost], [[], [], []]);
+  });
+
+  it("without handoff, gives only the node's own users a new session", async (t) => {
+    await loss.app.apply(({ services }) => {
+      Object.assign(services.login.stateful, { handoff: false, drain: '1s' });
+    });
+    await loss.app.quiet();
+    const node = await loss.nodeOf('login');
+    const there = (await loss.app.pods('login')).filter(({ spec }) => spec.nodeName === node);
+    const { lost } = await lose(t, 'login', 'off');
+    assert.deepEqual(
+      [...new Set(lost.map(({ instance }) => instance))],
+      there.map(({ metadata }) => metadata.name),
+    );
+  });
 });

@@ -44,7 +44,7 @@ test("the README's file is deployed, keeps every payment through a failover, and
   const primary = async (): Promise<string | undefined> =>
     (await app.status('community'))?.database.members?.find(({ role }) => role === 'primary')?.id;
   const payments = async (): Promise<string[]> =>
-    (await app.must('database', 'shell', '-e', PAYMENTS)).match(/payment-\d+/g) ?? [];
+    (await app.must('database', 'shell', '-e', PAYMENTS)).match(/payment-[\w-]+/g) ?? [];
 
   await app.must('deploy', '--values', 'test.yaml');
   await app.untilHealthy('database');

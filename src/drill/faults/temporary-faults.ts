@@ -10,6 +10,8 @@ export type TemporaryFault = (victims: Victims) => readonly [program: string, ..
 
 /** This is longer than the default timeouts for an unresponsive instance or server. */
 export const FAULT_SECONDS = 5;
+/** No request that is sent later than this after the loss of a node may fail. */
+export const NODE_LOSS_SECONDS = 8;
 
 /** Freezes the processes with SIGSTOP. To their peers this looks like a network partition. */
 export function freeze(seconds = FAULT_SECONDS): TemporaryFault {

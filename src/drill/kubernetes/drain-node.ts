@@ -20,7 +20,7 @@ export interface FaultTarget {
   readonly namespace: string;
 }
 
-const PART_LABEL = 'app.kubernetes.io/name';
+export const PART_LABEL = 'app.kubernetes.io/name';
 /** The pause between attempts, in ms. A disruption budget may refuse an eviction for a while. */
 const PAUSE = 500;
 
@@ -100,7 +100,7 @@ export function isMoving(pod: Pod): boolean {
 }
 
 /** Finished pods and the load pod may stay. So may a single database server, without which nothing would work. */
-function leavesWithNode({ metadata, status }: Pod, { database }: App): boolean {
+export function leavesWithNode({ metadata, status }: Pod, { database }: App): boolean {
   const part = metadata.labels?.[PART_LABEL];
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   return !hasEnded && part !== 'load' && !(part === 'database' && database?.topology === 'single');

@@ -1,5 +1,4 @@
 /** The fault that each drill injects on a cluster. */
-import { PassThrough } from 'node:stream';
 import type { App } from '../../app/model.ts';
 import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
@@ -27,7 +26,8 @@ import { scale } from '../faults/scale.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import { badRelease } from './bad-release.ts';
 import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
-import { killContainer, killLeader, type KilledContainer } from './kill-container.ts';
+import { injectInto, killContainer, killLeader, type KilledContainer } from './kill-container.ts';
+import { loseNode } from './lose-node.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -39,10 +39,6 @@ export interface DrilledCluster {
 /** How long a force-deleted pod may stay reachable, in ms. */
 const GONE_WITHIN = 15_000;
 const PAUSE = 100;
-/** The exit code after SIGKILL. A fault may kill the container, and with it the command that injects the fault. */
-const ENDED_WITH_CONTAINER = 137;
-/** A temporary fault ends within this many ms. The longest is a freeze that outlasts a failover timeout of 60 s. */
-const FAULT_TIMEOUT = 120_000;
 
 interface DiskTarget {
   readonly client: KubeClient;
@@ -76,6 +72,8 @@ export async function clusterFault(
       return killLedger(cluster, drilled);
     case 'drain-node':
       return drainNode(cluster, drilled);
+    case 'lose-node':
+      return lostNode(cluster, drilled);
     case 'bad-release':
       return badRelease(cluster, drilled);
     case 'freeze-instance':
@@ -114,13 +112,7 @@ function serverContainers(
   });
   return {
     kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
-    suffer: async ({ id }, fault) => {
-      const ignored = new PassThrough().resume();
-      const streams = { stdout: ignored, stderr: ignored, signal: AbortSignal.timeout(FAULT_TIMEOUT) };
-      const code = await client.exec({ ...containerOf(id), command: fault('container') }, streams);
-      if (code === 0 || code === ENDED_WITH_CONTAINER) return undefined;
-      return `the processes of ${id} could not be reached: ${code === undefined ? 'no exit code' : `exit code ${code}`}`;
-    },
+    suffer: ({ id }, fault) => injectInto(client, containerOf(id), fault),
   };
 }
 
@@ -134,24 +126,49 @@ async function killLedger({ client, app, namespace }: DrilledCluster, drilled: A
 }
 
 async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
-  const { client, app, namespace, load } = cluster;
-  const place = { client, app, namespace };
-  const node = await drainedNode(place, load.node);
+  const { node, victims, cordoned } = await nodeFor(cluster, drilled);
+  const limit = (): AbortSignal =>
+    AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
+  return { victims, act: () => cordoned(() => evictFrom(cluster, node, limit())) };
+}
+
+/** `act` ends when requests may no longer fail, and the fault some time later. */
+async function lostNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
+  const { node, victims, cordoned } = await nodeFor(cluster, drilled);
+  let ended: Promise<string | undefined> | undefined;
+  const act = (): Promise<string | undefined> => {
+    const { promise: isLost, resolve } = Promise.withResolvers<undefined>();
+    ended = cordoned(async () => {
+      const lost = await loseNode(cluster, node, drilled.interrupted);
+      resolve(undefined);
+      return lost.ended;
+    });
+    return Promise.race([isLost, ended]);
+  };
+  return { victims: [...victims, 'database'], act, recover: async () => ended };
+}
+
+interface DrilledNode {
+  readonly node: string;
+  /** The instances on it. */
+  readonly victims: string[];
+  /** Runs `work` while the node takes no pods. Both resolve with what went wrong. */
+  readonly cordoned: (work: () => Promise<string | undefined>) => Promise<string | undefined>;
+}
+
+async function nodeFor(cluster: DrilledCluster, drilled: ActiveDrill): Promise<DrilledNode> {
+  const node = await drainedNode(cluster, cluster.load.node);
   if (node === undefined)
     throw new DrillNotApplicable('there are no two nodes that take pods, with instances on one of them');
-  const drained = async (): Promise<string | undefined> => {
-    await setSchedulable(client, node, false);
-    const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
-    return evictFrom(place, node, limit);
-  };
   return {
+    node,
     victims: instancesOf(drilled.status)
       .filter((one) => one.node === node)
       .map(({ id }) => id),
-    act: () =>
+    cordoned: (work) =>
       withUndo(
         registerUndo(['drill', '--release-node', node, ...drilled.options], drilled.target.env),
-        drained,
+        () => setSchedulable(cluster.client, node, false).then(work),
         `${node} is still cordoned: kubectl uncordon ${node}`,
       ),
   };

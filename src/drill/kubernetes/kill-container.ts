@@ -1,10 +1,12 @@
-/** Kills all processes in one of Holdfast's own containers at once, as a crash would. */
+/** Kills all processes in one of Holdfast's own containers at once, as a crash would, or harms them for a while. */
+import { PassThrough } from 'node:stream';
 import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
 import type { CoordinationLease } from '../../kube/election/lease.ts';
 import { CONTROLLERS, CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 export interface KilledContainer {
   readonly pod: ObjectRef;
@@ -18,6 +20,23 @@ const PAUSE = 100;
 const ENDED_WITHIN = 15_000;
 /** How long a new leader may take, which includes the expiry of the old lease, in ms. */
 const ELECTION_TIMEOUT = 60_000;
+/** The exit code after SIGKILL. A fault may kill the container, and with it the command that injects the fault. */
+const ENDED_WITH_CONTAINER = 137;
+/** A temporary fault ends within this many ms. The longest is a freeze that outlasts a failover timeout of 60 s. */
+const FAULT_TIMEOUT = 120_000;
+
+/** Resolves when the fault has ended, or with a description of what went wrong. */
+export async function injectInto(
+  client: KubeClient,
+  into: KilledContainer,
+  fault: TemporaryFault,
+): Promise<string | undefined> {
+  const ignored = new PassThrough().resume();
+  const streams = { stdout: ignored, stderr: ignored, signal: AbortSignal.timeout(FAULT_TIMEOUT) };
+  const code = await client.exec({ ...into, command: fault('container') }, streams);
+  if (code === 0 || code === ENDED_WITH_CONTAINER) return undefined;
+  return `the processes of ${into.pod.name} could not be reached: ${code === undefined ? 'no exit code' : `exit code ${code}`}`;
+}
 
 /** @returns a description of what went wrong, if anything */
 export async function killContainer(

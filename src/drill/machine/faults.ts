@@ -55,6 +55,7 @@ export function machineFault(
     case 'kill-ledger':
       return killLedger(drilled);
     case 'drain-node':
+    case 'lose-node':
     case 'bad-release':
       throw new DrillNotApplicable('only a cluster has nodes and images: name its context with --context');
   }

@@ -49,6 +49,11 @@ export interface TestCluster extends AsyncDisposable {
   /** Unplugs the network cable. */
   partitionNode(node: number): Promise<void>;
   healNode(node: number): Promise<void>;
+  /** Stops every process of the node. Its kernel still accepts connections. */
+  freezeNode(node: number): Promise<void>;
+  thawNode(node: number): Promise<void>;
+  /** Makes this machine reach Services through the node, until node 1 boots again. */
+  routeServices(node: number): Promise<void>;
   /** Stops the kubelet. Its containers keep running, but their state is no longer reported. */
   stopKubelet(node: number): Promise<void>;
   /** Starts another one; returns when the node is Ready. */
@@ -182,6 +187,9 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     enter: async (node, command) => void (await run(env, ['enter', String(node), ...command])),
     partitionNode: node('partition-node'),
     healNode: node('heal-node'),
+    freezeNode: node('freeze-node'),
+    thawNode: node('thaw-node'),
+    routeServices: node('route-services'),
     stopKubelet: node('stop-kubelet'),
     startKubelet: node('start-kubelet'),
     stopApiServer: async () => void (await run(env, ['stop-apiserver'])),
@@ -222,6 +230,9 @@ async function foreignCluster(context: string): Promise<TestCluster> {
     enter: refuse,
     partitionNode: refuse,
     healNode: refuse,
+    freezeNode: refuse,
+    thawNode: refuse,
+    routeServices: refuse,
     stopKubelet: refuse,
     startKubelet: refuse,
     stopApiServer: refuse,

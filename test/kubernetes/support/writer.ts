@@ -2,6 +2,7 @@
  * A member who pays another repeatedly, with a unique key for each payment. Afterwards it is known which payments were
  * acknowledged, and whether each exists exactly once.
  */
+import { randomUUID } from 'node:crypto';
 import { until } from '../../cluster/until.ts';
 import { logIn } from '../../example/session-load.ts';
 import { LoadLoop } from '../../support/load-loop.ts';
@@ -18,6 +19,10 @@ export class Writer extends LoadLoop {
   longestGap = 0;
   /** All that was not acknowledged. */
   readonly refused: string[] = [];
+  /** When the last of those was sent, in ms since the epoch. */
+  lastRefusedAt = 0;
+  /** What all its keys begin with. */
+  readonly prefix = `payment-${randomUUID().slice(0, 8)}-`;
 
   readonly #answerWithin: number;
 
@@ -26,12 +31,12 @@ export class Writer extends LoadLoop {
     this.#answerWithin = answerWithin;
     let last = performance.now();
     this.repeat(async (round) => {
-      const key = `payment-${round}`;
+      const [key, sentAt] = [`${this.prefix}${round}`, Date.now()];
       if (await this.#pay(url, token, { to, cents: 1, memo: key }, key)) {
         this.longestGap = Math.max(this.longestGap, performance.now() - last);
         last = performance.now();
         this.acknowledged.push(key);
-      }
+      } else this.lastRefusedAt = sentAt;
       await this.pause(PAUSE_MS);
     });
   }

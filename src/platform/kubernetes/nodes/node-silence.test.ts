@@ -6,6 +6,7 @@ const pod = (host: string, more = {}): ProbeTarget => ({
   node: host.charAt(0),
   host,
   port: 1,
+  request: undefined,
   isOwn: true,
   isTerminating: false,
   ...more,
@@ -22,7 +23,7 @@ function after(silence: NodeSilence, rounds: number, mute: string[] = [], pods =
 
 function onNodeA(pods = PODS): NodeSilence {
   const silence = new NodeSilence('a');
-  after(silence, 2, [], pods);
+  after(silence, 4, [], pods);
   return silence;
 }
 
@@ -68,4 +69,27 @@ test("at rest each other node gets one probe, which spares the user's pods if it
   const silence = onNodeA(pods);
   const probed = silence.nextRound(pods).map(({ node, isOwn }) => `${node} ${isOwn}`);
   assert.deepEqual(probed, ['b true', 'c true']);
+});
+
+test('a node whose processes are frozen is silent, but not one with a single process that hangs', () => {
+  const frozen = (pods: ProbeTarget[]): string[] => {
+    const silence = onNodeA(pods);
+    for (let round = 0; round < 20; round += 1)
+      for (const target of silence.nextRound(pods))
+        if (target.node !== 'b' || target.request === undefined) silence.answered(target);
+    return [...silence.silent().keys()];
+  };
+  const request = { path: '/', headers: {} };
+  const pods = [pod('c1'), pod('b1', { request }), pod('b2')];
+  assert.deepEqual(frozen(pods), []);
+  assert.deepEqual(frozen([...pods, pod('b3', { request, isOwn: false })]), ['b']);
+});
+
+test('a verdict stands still while the observer hears no majority', () => {
+  const silence = onNodeA();
+  after(silence, 10, ['b']);
+  after(silence, 10, ['b', 'c']);
+  const before = silence.silent();
+  assert.deepEqual(after(silence, 10, ['b', 'c']), ['b']);
+  assert.deepEqual(silence.silent(), before);
 });

@@ -1,18 +1,22 @@
 /**
- * Decides which nodes are silent, from rounds of TCP probes of their pods. Kubernetes takes 50 s to notice that. Pure.
+ * Decides which nodes are silent, from rounds of probes of their pods. Kubernetes takes 50 s to notice that. Pure.
  *
  * Invariants:
  * - Only a pod that has answered before can be missed, so a firewall or a NetworkPolicy makes no node silent.
+ * - One process that hangs makes no node silent. Unless two of its pods speak HTTP, an answer from its kernel is enough.
  * - Silence is counted in rounds, so an observer that was stalled concludes nothing from the gap.
- * - An observer finds a node silent only while it hears a majority of the nodes. Otherwise it may be the isolated one.
+ * - Silence is counted only while the observer hears a majority of the nodes. Otherwise it may be the isolated one, or all are overloaded.
  */
 import { PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import { mainPortOf, type Pod } from '../observe/kinds.ts';
+import { readinessRequest, type ReadinessRequest } from '../observe/readiness-probe.ts';
 
 /** The time between two rounds, in ms. */
 export const ROUND_MS = 500;
 /** A node is silent after this many rounds in a row without an answer. */
 export const SILENT_ROUNDS = 5;
+/** A node that has missed more rounds may be about to fall silent too, and is no witness. */
+const WITNESS_ROUNDS = 2;
 /** The most pods of a suspected node that are probed in one round. */
 const MOST_PROBES = 8;
 
@@ -20,23 +24,27 @@ export interface ProbeTarget {
   readonly node: string;
   readonly host: string;
   readonly port: number;
-  /** Whether it runs Holdfast's own code, whose log a probe cannot disturb. */
+  /** Any response to it is an answer. Without it, a connection is. */
+  readonly request: ReadinessRequest | undefined;
+  /** Whether it runs Holdfast's own code, which a probe costs little. */
   readonly isOwn: boolean;
   readonly isTerminating: boolean;
 }
 
 /** Returns the ports that the NetworkPolicies open to the controller. */
 export function probeTargets(pods: readonly Pod[]): ProbeTarget[] {
-  return pods.flatMap((pod) => {
+  return pods.flatMap((pod): ProbeTarget[] => {
     const { metadata, spec, status } = pod;
     const [node, host] = [spec.nodeName, status?.podIP];
-    const isOwn = metadata.labels?.[SERVICE_LABEL] === undefined;
     if (node === undefined || host === undefined || status?.phase !== 'Running') return [];
-    if (isOwn && !hasStatePort(pod)) return [];
-    const isTerminating = metadata.deletionTimestamp !== undefined;
-    return [{ node, host, port: isOwn ? PORTS.state : mainPortOf(pod), isOwn, isTerminating }];
+    const about = { node, host, isTerminating: metadata.deletionTimestamp !== undefined };
+    if (metadata.labels?.[SERVICE_LABEL] === undefined)
+      return hasStatePort(pod) ? [{ ...about, ...OWN_PROBE }] : [];
+    return [{ ...about, port: mainPortOf(pod), request: readinessRequest(pod), isOwn: false }];
   });
 }
+
+const OWN_PROBE = { port: PORTS.state, request: { path: '/live', headers: {} }, isOwn: true };
 
 function hasStatePort({ metadata }: Pod): boolean {
   return ['router', 'database'].includes(metadata.labels?.['app.kubernetes.io/name'] ?? '');
@@ -47,7 +55,7 @@ interface WatchedNode {
   heard: Set<string>;
   /** The number of rounds that have begun since its last answer. */
   rounds: number;
-  /** How many of the latest of those began while the observer heard a majority. */
+  /** How many of those began while the observer heard a majority. */
   witnessed: number;
 }
 
@@ -63,27 +71,33 @@ export class NodeSilence {
     this.#own = own;
   }
 
-  /** Begins a round, and returns what to probe in it: one pod of each node, or several if the last one has not answered. */
+  /** Begins a round, and returns what to probe in it. */
   nextRound(targets: readonly ProbeTarget[]): ProbeTarget[] {
     const [before, hearsMajority] = [this.#nodes, this.#hearsMajority()];
     this.#nodes = new Map();
     this.#round += 1;
     return [...Map.groupBy(targets, ({ node }) => node)].flatMap(([name, all]) => {
-      const { heard, rounds, witnessed } = before.get(name) ?? UNKNOWN;
+      const last = before.get(name) ?? UNKNOWN;
       // A terminating pod falls silent by itself. On a silent node it stays, and shows when the node is back.
-      const pods = all.filter(({ isTerminating }) => !isTerminating || rounds > SILENT_ROUNDS);
+      const pods = all.filter(({ isTerminating }) => !isTerminating || isSilent(last));
       if (name === this.#own || pods.length === 0) return [];
-      const stillHeard = heard.intersection(new Set(pods.map(({ host }) => host)));
-      const isKnown = stillHeard.size > 0;
+      const heard = last.heard.intersection(new Set(pods.map(({ host }) => host)));
       this.#nodes.set(name, {
-        heard: stillHeard,
-        rounds: isKnown ? rounds + 1 : 0,
-        witnessed: isKnown && hearsMajority ? witnessed + 1 : 0,
+        heard,
+        ...(heard.size === 0 ? { rounds: 0, witnessed: 0 } : counted(last, hearsMajority)),
       });
-      if (rounds > 0 || !isKnown) return this.#inTurn(pods, MOST_PROBES);
-      const own = pods.filter(({ isOwn }) => isOwn);
-      return this.#inTurn(own.length > 0 ? own : pods, 1);
+      return this.#choose(withEvidence(pods, heard), heard, last.rounds > 0);
     });
+  }
+
+  /** A node that is not suspected gets one probe, and one more until all its pods have answered. */
+  #choose(pods: readonly ProbeTarget[], heard: ReadonlySet<string>, isSuspected: boolean): ProbeTarget[] {
+    const { known = [], unknown = [] } = Object.groupBy(pods, ({ host }) =>
+      heard.has(host) ? 'known' : 'unknown',
+    );
+    if (isSuspected) return [...this.#inTurn(known, MOST_PROBES), ...this.#inTurn(unknown, MOST_PROBES)];
+    const own = known.filter(({ isOwn }) => isOwn);
+    return [...this.#inTurn(own.length > 0 ? own : known, 1), ...this.#inTurn(unknown, 1)];
   }
 
   #inTurn(pods: readonly ProbeTarget[], count: number): ProbeTarget[] {
@@ -91,7 +105,7 @@ export class NodeSilence {
     return [...pods.slice(first), ...pods.slice(0, first)].slice(0, count);
   }
 
-  /** Records that a pod's kernel has accepted or refused a connection. */
+  /** Records an answer. A refused connection is one. */
   answered({ node, host }: ProbeTarget): void {
     const watched = this.#nodes.get(node);
     if (watched === undefined) return;
@@ -102,14 +116,31 @@ export class NodeSilence {
 
   /** Returns for how many ms each silent node has not answered. */
   silent(): Map<string, number> {
-    const silent = [...this.#nodes].filter(([, { witnessed }]) => witnessed > SILENT_ROUNDS);
+    const silent = [...this.#nodes].filter(([, node]) => isSilent(node));
     return new Map(silent.map(([name, { witnessed }]) => [name, (witnessed - 1) * ROUND_MS]));
   }
 
-  /** The observer counts its own node. One that has missed a round may be about to fall silent too. */
+  /** The observer counts its own node. */
   #hearsMajority(): boolean {
     const known = [...this.#nodes.values()].filter(({ heard }) => heard.size > 0);
-    const witnesses = known.filter(({ rounds }) => rounds <= 1);
+    const witnesses = known.filter(({ rounds }) => rounds <= WITNESS_ROUNDS);
     return 2 * (witnesses.length + 1) > known.length + 1;
   }
+}
+
+function isSilent({ witnessed }: Readonly<WatchedNode>): boolean {
+  return witnessed > SILENT_ROUNDS;
+}
+
+/** Without a majority, a suspicion is dropped and a verdict stands still. */
+function counted(last: Readonly<WatchedNode>, hearsMajority: boolean): Omit<WatchedNode, 'heard'> {
+  const alone = isSilent(last) ? last.witnessed : 0;
+  return { rounds: last.rounds + 1, witnessed: hearsMajority ? last.witnessed + 1 : alone };
+}
+
+/** The kernel of a node whose processes are frozen still accepts connections, so responses are better evidence. */
+function withEvidence(pods: readonly ProbeTarget[], heard: ReadonlySet<string>): ProbeTarget[] {
+  const withHttp = pods.filter(({ request }) => request !== undefined);
+  const hasTwo = withHttp.filter(({ host }) => heard.has(host)).length >= 2;
+  return hasTwo ? withHttp : pods.map((pod) => ({ ...pod, request: undefined }));
 }

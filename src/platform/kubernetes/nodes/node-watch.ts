@@ -1,5 +1,6 @@
 /** Probes the nodes that have pods of an App. Every controller does, so that a new leader knows at once. */
-import { connect } from 'node:net';
+import { get, type ClientRequest } from 'node:http';
+import { connect, type Socket } from 'node:net';
 import { errorCode } from '../../../base/errors.ts';
 import type { Log } from '../../../base/log.ts';
 import { sleep } from '../../../base/sleep.ts';
@@ -7,7 +8,7 @@ import type { Pod } from '../observe/kinds.ts';
 import { NodeSilence, probeTargets, ROUND_MS, type ProbeTarget } from './node-silence.ts';
 
 /** An answer counts however late it is, up to this many ms. */
-const PROBE_TIMEOUT = 2_000;
+const PROBE_TIMEOUT = 3_000;
 
 export class NodeWatch {
   /** The node of this controller. */
@@ -48,13 +49,16 @@ export class NodeWatch {
   }
 }
 
-/** The kernel answers for a process that is slow, frozen or gone, so only a dead or partitioned node stays silent. */
-function probe({ host, port }: ProbeTarget, answered: () => void): void {
-  const socket = connect({ host, port, timeout: PROBE_TIMEOUT }).unref();
-  socket.once('connect', () => {
+/** Only a dead or partitioned node causes these errors. Any other means that something has answered. */
+const NO_ANSWER = new Set(['ABORT_ERR', 'ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH']);
+
+function probe({ host, port, request }: ProbeTarget, answered: () => void): void {
+  const options = { host, port, signal: AbortSignal.timeout(PROBE_TIMEOUT) };
+  const sent: Socket | ClientRequest =
+    request === undefined ? connect(options) : get({ ...options, ...request, agent: false });
+  sent.once(request === undefined ? 'connect' : 'response', () => {
     answered();
-    socket.destroy();
+    sent.destroy();
   });
-  socket.once('timeout', () => socket.destroy());
-  socket.on('error', (error) => errorCode(error) === 'ECONNREFUSED' && answered());
+  sent.on('error', (error: unknown) => NO_ANSWER.has(errorCode(error) ?? '') || answered());
 }

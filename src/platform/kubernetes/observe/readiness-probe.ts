@@ -14,11 +14,19 @@ export interface ReadinessProbe {
 /** Returns the probe that a service's running container is failing, or undefined for any other pod. */
 export function failingProbe(pod: Pod): ReadinessProbe | undefined {
   const container = ownContainer(pod);
-  const { httpGet, timeoutSeconds = 1 } = container?.readinessProbe ?? {};
-  if (httpGet === undefined || !isUnready(pod, container?.name)) return undefined;
-  const headers = Object.fromEntries((httpGet.httpHeaders ?? []).map(({ name, value }) => [name, value]));
+  const [request, { timeoutSeconds = 1 }] = [readinessRequest(pod), container?.readinessProbe ?? {}];
+  if (request === undefined || !isUnready(pod, container?.name)) return undefined;
   const host = pod.status?.podIP ?? '';
-  return { host, port: mainPortOf(pod), path: httpGet.path, headers, timeout: timeoutSeconds * 1000 };
+  return { host, port: mainPortOf(pod), ...request, timeout: timeoutSeconds * 1000 };
+}
+
+export type ReadinessRequest = Pick<ReadinessProbe, 'path' | 'headers'>;
+
+/** Returns undefined unless the pod's service has an HTTP probe. */
+export function readinessRequest(pod: Pod): ReadinessRequest | undefined {
+  const { path, httpHeaders = [] } = ownContainer(pod)?.readinessProbe?.httpGet ?? {};
+  const headers = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
+  return path === undefined ? undefined : { path, headers };
 }
 
 function ownContainer({ metadata, spec }: Pod): ContainerSpec | undefined {

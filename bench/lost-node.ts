@@ -1,0 +1,127 @@
+/** Switches off a random one of three nodes, again and again. In the first round a plain Deployment and Service stand beside the example. */
+import { execFileSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { get } from 'node:http';
+import { join } from 'node:path';
+import { sleep } from '../src/base/sleep.ts';
+import { NodeLoss, NODES, PATIENCE } from '../test/kubernetes/support/node-loss.ts';
+import { NOTES } from '../test/kubernetes/support/small-app.ts';
+import { READY_WITHIN } from '../test/kubernetes/support/test-app.ts';
+import type { Bench } from './bench.ts';
+import { format, spread } from './measurement.ts';
+import { OWN_CLUSTER } from './own-cluster.ts';
+
+/** The variable allows a quick trial run. */
+const ROUNDS = Number(process.env['LOST_NODES'] ?? 10);
+const GOAL_SECONDS = 8;
+
+export const lostNode: Bench = {
+  title: "for how long requests fail after a node is switched off, with Kubernetes' stock timing",
+  async run(progress) {
+    execFileSync(join(import.meta.dirname, '../test/cluster/prepare'), { stdio: 'ignore' });
+    await using loss = await NodeLoss.start(OWN_CLUSTER);
+    const rounds: Round[] = [];
+    while (rounds.length < ROUNDS) {
+      await loss.untilWhole();
+      const node = NODES[randomInt(NODES.length)] ?? '';
+      const roles = (await loss.roles()).get(node)?.join(', ');
+      const round = await switchOff(loss, node, rounds.length === 0);
+      progress(`${node} (${roles}): ${JSON.stringify(round)}`);
+      rounds.push(round);
+    }
+    const worst = rounds.map(({ failing }) => Math.max(...Object.values(failing)));
+    const lost = rounds.reduce((sum, round) => sum + round.lost, 0);
+    return [
+      {
+        name: 'lost-node.failing',
+        value: Math.max(...worst),
+        unit: 's',
+        peer: rounds[0]?.plain ?? 0,
+        goal: GOAL_SECONDS,
+        about: `until the last request that failed was sent, ${spread(worst)}: ${worst.map(format).join(', ')}`,
+      },
+      { name: 'lost-node.lost', value: lost, unit: 'sessions and payments', goal: 0 },
+    ];
+  },
+};
+
+interface Round {
+  /** In seconds, for each way in. */
+  readonly failing: Readonly<Record<string, number>>;
+  readonly plain: number | undefined;
+  readonly lost: number;
+}
+
+async function switchOff(loss: NodeLoss, node: string, hasPeer: boolean): Promise<Round> {
+  await using users = await loss.users(node);
+  await using peer = hasPeer ? await plainService(loss) : undefined;
+  const began = Date.now();
+  await using outage = new AsyncDisposableStack();
+  outage.use(await loss.lose(node, 'off'));
+  await loss.untilWithdrawn(node);
+  await loss.untilReplaced(node);
+  if (hasPeer)
+    await loss.app.until('Kubernetes notices', READY_WITHIN, () => loss.isNoticedByKubernetes(node));
+  await users.untilServed();
+  await sleep(PATIENCE);
+  const lost = users.lost.length + (await loss.lostPayments(users)).length;
+  return { failing: users.failingFor(began), plain: peer && (peer.lastFailure() - began) / 1_000, lost };
+}
+
+/** Starts a pod on each node, and sends ten requests a second to their Service, each on a new connection. */
+async function plainService({ holdfast }: NodeLoss): Promise<AsyncDisposable & { lastFailure(): number }> {
+  const kubectl = (...args: string[]): Promise<string> =>
+    holdfast.cluster.kubectl([...args, '--namespace=default']);
+  const labels = { app: 'plain' };
+  const command = [
+    'node',
+    '-e',
+    "require('node:http').createServer((_, response) => response.end()).listen(8080)",
+  ];
+  const spec = {
+    containers: [
+      {
+        name: 'plain',
+        image: NOTES.image,
+        command,
+        readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 },
+      },
+    ],
+    topologySpreadConstraints: [
+      {
+        maxSkew: 1,
+        topologyKey: 'kubernetes.io/hostname',
+        whenUnsatisfiable: 'DoNotSchedule',
+        labelSelector: { matchLabels: labels },
+      },
+    ],
+    terminationGracePeriodSeconds: 0,
+  };
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'plain', namespace: 'default', labels },
+    spec: {
+      replicas: NODES.length,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+    },
+  };
+  await holdfast.cluster.kubectl(['apply', '-f', '-'], JSON.stringify(deployment));
+  await kubectl('expose', 'deployment/plain', '--port=8080');
+  await kubectl('rollout', 'status', 'deployment/plain');
+  const host = await kubectl('get', 'service/plain', '--output=jsonpath={.spec.clusterIP}');
+  let last = 0;
+  const timer = setInterval(() => {
+    const sentAt = Date.now();
+    const options = { host, port: 8080, agent: false, signal: AbortSignal.timeout(PATIENCE) };
+    get(options, (response) => response.resume()).on('error', () => (last = Math.max(last, sentAt)));
+  }, 100);
+  return {
+    lastFailure: () => last,
+    async [Symbol.asyncDispose]() {
+      clearInterval(timer);
+      await kubectl('delete', 'deployment/plain', 'service/plain', '--wait=false');
+    },
+  };
+}

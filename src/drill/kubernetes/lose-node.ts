@@ -1,0 +1,45 @@
+/**
+ * Imitates the loss of a node without access to it. The node is cordoned, the application's instances on it are force-deleted, and its
+ * routers, ledgers and database servers are frozen. An instance cannot be frozen, because its image may have no shell.
+ */
+import { sleep } from '../../base/sleep.ts';
+import { listPods } from '../../client/kubernetes/app-pods.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { freeze, NODE_LOSS_SECONDS } from '../faults/temporary-faults.ts';
+import { leavesWithNode, PART_LABEL, type FaultTarget } from './drain-node.ts';
+import { injectInto } from './kill-container.ts';
+
+const FROZEN_SECONDS = 15;
+/** Each has a container of the same name. */
+const FROZEN_PARTS = ['router', 'ledger', 'database'];
+
+export interface LostNode {
+  /** Resolves when the frozen processes run again, or with a description of what went wrong. */
+  readonly ended: Promise<string | undefined>;
+}
+
+/** Resolves when the time for failed requests is over. */
+export async function loseNode(
+  { client, app, namespace }: FaultTarget,
+  node: string,
+  signal: AbortSignal,
+): Promise<LostNode> {
+  const pods = (await listPods(client, { namespace, name: app.name })).filter(
+    (pod) => pod.spec.nodeName === node && isConditionTrue(pod, 'Ready') && leavesWithNode(pod, app),
+  );
+  const lose = async ({ metadata: { name, labels = {} } }: Pod): Promise<string | undefined> => {
+    const [pod, container = ''] = [{ namespace, name }, labels[PART_LABEL]];
+    if (labels[SERVICE_LABEL] !== undefined)
+      await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+    else if (FROZEN_PARTS.includes(container))
+      return injectInto(client, { pod, container }, freeze(FROZEN_SECONDS));
+    return undefined;
+  };
+  const ended = Promise.all(pods.map(lose)).then((problems) => problems.find((one) => one !== undefined));
+  const passed = sleep(NODE_LOSS_SECONDS * 1_000, signal);
+  // A refused request ends the drill at once.
+  await Promise.race([passed, ended.then(() => passed)]);
+  return { ended };
+}

@@ -1,0 +1,222 @@
+/**
+ * The example on three nodes with Kubernetes' stock timing, for the test and the benchmark of a lost node. Users retry nothing. They enter
+ * through the routers' Service with new and with kept connections, and through Traefik.
+ */
+import assert from 'node:assert/strict';
+import type { CoordinationLease } from '../../../src/kube/election/lease.ts';
+import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
+import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Node, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
+import { cachedProgram } from '../../cluster/programs.ts';
+import { logIn, SessionLoad, type Finding } from '../../example/session-load.ts';
+import { startDaemon } from '../../support/daemon.ts';
+import { freePort } from '../../support/free-port.ts';
+import { Community } from './community.ts';
+import { DeployedFolder } from './deployed-folder.ts';
+import { migrationsWithMembers } from './example.ts';
+import { CONTROLLER_NAMESPACE, startHoldfast, type Holdfast } from './holdfast.ts';
+import { crew, everybodyAnswers, logInsWork, PASSWORD } from './members.ts';
+import { shopFolder } from './shop-folder.ts';
+import { isReady, READY_WITHIN } from './test-app.ts';
+import { Writer } from './writer.ts';
+
+export const NODES = ['node1', 'node2', 'node3'];
+/** A user gives up after this many ms. */
+export const PATIENCE = 3_000;
+const USERS = 8;
+
+export const NODE_FAULTS = {
+  off: ['killNode', 'reviveNode'],
+  partitioned: ['partitionNode', 'healNode'],
+  frozen: ['freezeNode', 'thawNode'],
+} as const;
+
+export class Users implements AsyncDisposable {
+  readonly loads: Readonly<Record<string, SessionLoad>>;
+  readonly writer: Writer;
+
+  constructor(loads: Users['loads'], writer: Writer) {
+    this.loads = loads;
+    this.writer = writer;
+  }
+
+  get failed(): Finding[] {
+    return Object.values(this.loads).flatMap(({ failed }) => failed);
+  }
+
+  get lost(): Finding[] {
+    return Object.values(this.loads).flatMap(({ lost }) => lost);
+  }
+
+  /** Waits until everybody has been answered three times more, and payments are made. */
+  async untilServed(): Promise<void> {
+    for (let count = 0; count < 3; count += 1)
+      await Promise.all(Object.values(this.loads).map(everybodyAnswers));
+    await this.writer.untilPaid();
+  }
+
+  /** Returns, for each way in, how many seconds after `began` the last request that failed was sent. */
+  failingFor(began: number): Record<string, number> {
+    const seconds = (times: readonly number[]): number => (Math.max(began, ...times) - began) / 1_000;
+    const ofLoads = Object.entries(this.loads).map(
+      ([name, { failed }]) => [name, seconds(failed.map(({ sentAt }) => sentAt))] as const,
+    );
+    return { ...Object.fromEntries(ofLoads), payments: seconds([this.writer.lastRefusedAt]) };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...Object.values(this.loads), this.writer].map((one) => one.end()));
+  }
+}
+
+export class NodeLoss implements AsyncDisposable {
+  readonly holdfast: Holdfast;
+  readonly app: Community;
+  readonly cli: DeployedFolder;
+  readonly #traefik: string;
+  readonly #resources: AsyncDisposableStack;
+  #payers = 0;
+
+  private constructor(
+    { holdfast, cli, app }: Pick<NodeLoss, 'holdfast' | 'cli' | 'app'>,
+    traefik: string,
+    resources: AsyncDisposableStack,
+  ) {
+    this.holdfast = holdfast;
+    this.app = app;
+    this.cli = cli;
+    this.#traefik = traefik;
+    this.#resources = resources;
+  }
+
+  /** @param env the cluster's other settings */
+  static async start(env: Readonly<Record<string, string>> = {}): Promise<NodeLoss> {
+    await using resources = new AsyncDisposableStack();
+    const options = { nodes: NODES.length, env: { ...env, HOLDFAST_CLUSTER_TIMING: 'stock' } };
+    const holdfast = resources.use(await startHoldfast(options));
+    const port = await freePort();
+    const flags = [
+      `--entrypoints.web.address=127.0.0.1:${port}`,
+      '--providers.kubernetesingress',
+      '--global.checknewversion=false',
+    ];
+    resources.use(
+      startDaemon(await cachedProgram('traefik'), flags, { KUBECONFIG: holdfast.cluster.kubeconfig }),
+    );
+    const app = resources.use(await Community.in(holdfast, 'lost-node', await migrationsWithMembers()));
+    const cli = new DeployedFolder(
+      holdfast,
+      resources.use(await shopFolder(holdfast.cluster)),
+      app.namespace,
+    );
+    await app.apply(({ services, database, router }) => {
+      services.community.instances = { min: 2, max: 2 };
+      Object.assign(database, { topology: 'replication', memory: '32Mi' });
+      router['ingress'] = { host: 'localhost' };
+    });
+    await app.quiet(2 * READY_WITHIN);
+    return new NodeLoss({ holdfast, cli, app }, `http://localhost:${port}`, resources.move());
+  }
+
+  /** @param avoided the node that will be lost. This machine reaches Services through another one. */
+  async users(avoided = '', patience = PATIENCE): Promise<Users> {
+    await this.holdfast.cluster.routeServices(NODES.findIndex((node) => node !== avoided) + 1);
+    const service = await this.app.url();
+    const ways = { new: service, kept: service, traefik: this.#traefik };
+    const loads = Object.entries(ways).map(async ([name, url], index) => {
+      await logInsWork(url);
+      const sessions = await logIn(url, crew(index, USERS), PASSWORD);
+      return [
+        name,
+        new SessionLoad({ url, sessions, think: 1_000, isUnpooled: name === 'new', timeout: patience }),
+      ] as const;
+    });
+    const [from = '', to = ''] = crew(3).slice(2 * this.#payers++);
+    return new Users(
+      Object.fromEntries(await Promise.all(loads)),
+      await Writer.start(service, from, to, patience),
+    );
+  }
+
+  /** Disposing brings the node back. */
+  async lose(node: string, fault: keyof typeof NODE_FAULTS): Promise<AsyncDisposable> {
+    const [[harm, mend], { cluster }, number] = [NODE_FAULTS[fault], this.holdfast, NODES.indexOf(node) + 1];
+    await cluster[harm](number);
+    return { [Symbol.asyncDispose]: () => cluster[mend](number) };
+  }
+
+  /** Returns what runs on each node, with `leader` and `primary`. */
+  async roles(): Promise<Map<string, string[]>> {
+    const { client } = this.holdfast;
+    const namespace = CONTROLLER_NAMESPACE;
+    const lease = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, {
+      namespace,
+      name: CONTROLLER_LEASE,
+    });
+    const leader = await client.get<Pod>(RESOURCE_TYPES.Pod, {
+      namespace,
+      name: lease?.spec?.holderIdentity ?? '',
+    });
+    const primary = (await this.app.state()).database?.members?.find(({ role }) => role === 'primary')?.id;
+    const pods = (await this.app.pods()).filter(isReady);
+    const on = (node: string): string[] => [
+      ...(leader?.spec.nodeName === node ? ['leader'] : []),
+      ...pods
+        .filter(({ spec }) => spec.nodeName === node)
+        .map(({ metadata: { name, labels } }) =>
+          name === primary ? 'primary' : (labels?.['app.kubernetes.io/name'] ?? ''),
+        ),
+    ];
+    return new Map(NODES.map((node) => [node, on(node)]));
+  }
+
+  async nodeOf(role: string): Promise<string> {
+    const [node] =
+      [...(await this.roles())].find(([, roles]) => roles.includes(role)) ??
+      assert.fail(`no node has ${role}`);
+    return node;
+  }
+
+  async isNoticedByKubernetes(name: string): Promise<boolean> {
+    return !isConditionTrue(
+      (await this.holdfast.client.get<Node>(RESOURCE_TYPES.Node, { name })) ?? {},
+      'Ready',
+    );
+  }
+
+  async untilWithdrawn(node: string): Promise<void> {
+    await this.app.until('its pods are withdrawn', READY_WITHIN, async () =>
+      (await this.app.pods()).every((pod) => pod.spec.nodeName !== node || !isReady(pod)),
+    );
+  }
+
+  async untilReplaced(node = ''): Promise<void> {
+    for (const part of ['router', 'ledger', 'login', 'community'])
+      await this.app.until(`${part} has two pods again`, READY_WITHIN, async () => {
+        const pods = (await this.app.pods(part)).filter(isReady);
+        return pods.filter(({ spec }) => spec.nodeName !== node).length >= 2;
+      });
+  }
+
+  /** Waits until the loss of any node would be the only fault. */
+  async untilWhole(): Promise<void> {
+    const controllers = ['rollout', 'status', 'deployment/holdfast', `--namespace=${CONTROLLER_NAMESPACE}`];
+    await this.holdfast.cluster.kubectl(controllers);
+    await this.untilReplaced();
+    await this.app.quiet();
+    await this.app.says('FullyReplicated', 'True');
+    await this.cli.untilHealthy('database');
+  }
+
+  /** Returns the acknowledged payments that the database lacks. */
+  async lostPayments({ writer }: Users): Promise<string[]> {
+    await writer.end();
+    const sql = `SELECT idempotency_key FROM transfers WHERE idempotency_key LIKE '${writer.prefix}%'`;
+    const stored = new Set((await this.cli.stdout('database', 'shell', '-e', sql)).match(/payment-[\w-]+/g));
+    return writer.acknowledged.filter((key) => !stored.has(key));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#resources.disposeAsync();
+  }
+}
