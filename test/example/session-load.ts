@@ -38,6 +38,8 @@ export interface LoadOptions {
   readonly isUnpooled?: boolean;
   /** A response that takes longer counts as failed, in ms. */
   readonly timeout?: number;
+  /** A request that has failed may still count later, as one that a frozen router had received does. */
+  readonly mayArriveLate?: boolean;
 }
 
 const CONNECTIONS = 200;
@@ -73,11 +75,13 @@ export class SessionLoad extends LoadLoop {
   readonly #sessions = new Map<string, Session>();
   readonly #pool: Pool;
   readonly #reset: boolean;
+  readonly #mayArriveLate: boolean;
 
-  constructor({ url, sessions, think, isUnpooled = false, timeout }: LoadOptions) {
+  constructor({ url, sessions, think, isUnpooled = false, timeout, mayArriveLate = false }: LoadOptions) {
     super();
     this.#pool = connect(url, timeout);
     this.#reset = isUnpooled;
+    this.#mayArriveLate = mayArriveLate;
     for (const [index, first] of sessions.entries()) {
       let session: Used | undefined = first;
       this.#sessions.set(first.email, first);
@@ -120,7 +124,7 @@ export class SessionLoad extends LoadLoop {
       return this.#lose(session, `call ${session.calls + 1} came back as ${next.calls} at ${next.instance}`);
     this.#answered++;
     this.#sessions.set(next.email, next);
-    return next;
+    return this.#mayArriveLate ? { ...next, unanswered: (session.unanswered ?? 0) - more } : next;
   }
 
   async #readBalance(session: Session): Promise<void> {

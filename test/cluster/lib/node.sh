@@ -90,7 +90,8 @@ node_network() { # N: netns, veth to the bridge, routes to the other nodes' pods
   [ "$IPV6" = 0 ] || node_network_ipv6 "$n"
   nsenter --net="/run/netns/$ns" sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
   ip route replace "$PODS.$n.0/24" via "$(node_ip "$n")"
-  [ "$n" != 1 ] || ip route replace "$SERVICES.0.0/16" via "$(node_ip 1)"    # the host reaches ClusterIPs through node1
+  # The host reaches ClusterIPs through node1, unless route-services has chosen another.
+  [ "$n" != 1 ] || [ -n "$(ip route show "$SERVICES.0.0/16")" ] || ip route add "$SERVICES.0.0/16" via "$(node_ip 1)"
   touch "$RUN/node$n/net"
 }
 node_network_ipv6() { # N: likewise

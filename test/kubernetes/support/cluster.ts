@@ -52,7 +52,7 @@ export interface TestCluster extends AsyncDisposable {
   /** Stops every process of the node. Its kernel still accepts connections. */
   freezeNode(node: number): Promise<void>;
   thawNode(node: number): Promise<void>;
-  /** Makes this machine reach Services through the node, until node 1 boots again. */
+  /** Makes this machine reach Services through the node. */
   routeServices(node: number): Promise<void>;
   /** Stops the kubelet. Its containers keep running, but their state is no longer reported. */
   stopKubelet(node: number): Promise<void>;

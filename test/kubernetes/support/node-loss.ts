@@ -94,6 +94,7 @@ export class NodeLoss implements AsyncDisposable {
     await using resources = new AsyncDisposableStack();
     const options = { nodes: NODES.length, env: { ...env, HOLDFAST_CLUSTER_TIMING: 'stock' } };
     const holdfast = resources.use(await startHoldfast(options));
+    resources.defer(() => holdfast.cluster.routeServices(1));
     const port = await freePort();
     const flags = [
       `--entrypoints.web.address=127.0.0.1:${port}`,
@@ -103,7 +104,11 @@ export class NodeLoss implements AsyncDisposable {
     resources.use(
       startDaemon(await cachedProgram('traefik'), flags, { KUBECONFIG: holdfast.cluster.kubeconfig }),
     );
-    const app = resources.use(await Community.in(holdfast, 'lost-node', await migrationsWithMembers()));
+    const files = {
+      ...(await migrationsWithMembers()),
+      'V8__rich.sql': 'UPDATE members SET balance_cents = 1000000;',
+    };
+    const app = resources.use(await Community.in(holdfast, 'lost-node', files));
     const cli = new DeployedFolder(
       holdfast,
       resources.use(await shopFolder(holdfast.cluster)),
@@ -128,7 +133,14 @@ export class NodeLoss implements AsyncDisposable {
       const sessions = await logIn(url, crew(index, USERS), PASSWORD);
       return [
         name,
-        new SessionLoad({ url, sessions, think: 1_000, isUnpooled: name === 'new', timeout: patience }),
+        new SessionLoad({
+          url,
+          sessions,
+          think: 1_000,
+          isUnpooled: name === 'new',
+          timeout: patience,
+          mayArriveLate: true,
+        }),
       ] as const;
     });
     const [from = '', to = ''] = crew(3).slice(2 * this.#payers++);
