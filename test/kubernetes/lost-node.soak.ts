@@ -65,6 +65,18 @@ describe("a lost node, with Kubernetes' stock timing", () => {
     assert.deepEqual([await readySince(), users.failed, users.lost], [before, [], []]);
   });
 
+  it('replaces nothing while the cluster is overloaded', async () => {
+    const pods = async (): Promise<unknown[]> =>
+      (await loss.app.pods()).map(({ metadata }) => [metadata.uid, metadata.deletionTimestamp]);
+    const before = await pods();
+    // Every node has a database pod.
+    const loops = 'for n in $(seq 30); do timeout 30 sh -c "while :; do :; done" & done; wait';
+    const servers = (await loss.app.pods('database')).map(({ metadata }) => metadata.name);
+    await Promise.all(servers.map((name) => loss.app.kubectl('exec', name, '--', 'sh', '-c', loops)));
+    await loss.untilWhole();
+    assert.deepEqual(await pods(), before);
+  });
+
   it('fails no request while each node is drained in turn', async () => {
     const { cluster } = loss.holdfast;
     await using users = await loss.users('', READY_WITHIN);

@@ -27,6 +27,10 @@ test('a database outage is the first problem and a failure, and has its symptoms
   ]);
 });
 
+test('a silent node comes before everything that it may have caused', () => {
+  assert.deepEqual(outline({ ...OUTAGE, silentNodes: ['b'] }), ['warning node b', ...outline(OUTAGE)]);
+});
+
 test('an outage does not take the blame for a missing image or an unreachable store', () => {
   const services = [service('web', {}, { state: 'starting', failed: true, problem: 'web: ErrImagePull' })];
   const database = { topology: 'single', state: 'unready' };

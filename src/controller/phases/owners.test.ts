@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseApp } from '../../app/parse.ts';
+import type { InstanceObservation } from '../../platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
+import { equallyWeighted } from '../../routing/tables/member.ts';
+import { steadyTable } from '../../routing/tables/steady.ts';
+import type { PhaseInput } from '../phase.ts';
+import { planOwners } from './owners.ts';
+
+const app = parseApp(
+  'name: shop\nservices: { login: { run: x, stateful: { key: { header: x-user } } } }',
+  'holdfast.yaml',
+);
+
+test('an unready instance keeps its slots, unless its node is silent', () => {
+  const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
+  const ownersWith = (second: Partial<InstanceObservation>): unknown[] => {
+    const instances = [sampleInstance('login-1'), sampleInstance('login-2', second)];
+    const router = {
+      state: 'ready',
+      since: 0,
+      backends: { login: { epoch: table.epoch, servers: [] } },
+    } as const;
+    const observed = sampleObservation({ instances, router });
+    const input = {
+      desired: { latest: { app } },
+      observed,
+      tables: { login: table },
+    } as unknown as PhaseInput;
+    return planOwners(app.services[0] ?? assert.fail(), instances, input).map(
+      (step) => 'table' in step && step.table.owners,
+    );
+  };
+  assert.deepEqual(ownersWith({ state: 'unready' }), []);
+  assert.deepEqual(ownersWith({ state: 'unready', isNodeSilent: true }), [['login-1']]);
+});
