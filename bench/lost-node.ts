@@ -1,4 +1,4 @@
-/** Switches off a random one of three nodes, again and again. In the first round a plain Deployment and Service stand beside the example. */
+/** Switches off one of three nodes, again and again. In the first round a plain Deployment and Service stand beside the example. */
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
@@ -14,6 +14,8 @@ import { OWN_CLUSTER } from './own-cluster.ts';
 /** The variable allows a quick trial run. */
 const ROUNDS = Number(process.env['LOST_NODES'] ?? 10);
 const GOAL_SECONDS = 8;
+/** Each round takes a random node with the next of these. A node that has just returned has hardly any pods, and would prove little. */
+const ROLES = ['leader', 'primary', 'router', 'ledger', 'login'];
 
 export const lostNode: Bench = {
   title: "for how long requests fail after a node is switched off, with Kubernetes' stock timing",
@@ -23,10 +25,11 @@ export const lostNode: Bench = {
     const rounds: Round[] = [];
     while (rounds.length < ROUNDS) {
       await loss.untilWhole();
-      const node = NODES[randomInt(NODES.length)] ?? '';
-      const roles = (await loss.roles()).get(node)?.join(', ');
+      const role = ROLES[rounds.length % ROLES.length] ?? '';
+      const candidates = [...(await loss.roles())].filter(([, has]) => has.includes(role));
+      const [node = '', roles = []] = candidates[randomInt(candidates.length)] ?? [];
       const round = await switchOff(loss, node, rounds.length === 0);
-      progress(`${node} (${roles}): ${JSON.stringify(round)}`);
+      progress(`${node} (${roles.join(', ')}): ${JSON.stringify(round)}`);
       rounds.push(round);
     }
     const worst = rounds.map(({ failing }) => Math.max(...Object.values(failing)));
@@ -50,6 +53,8 @@ interface Round {
   readonly failing: Readonly<Record<string, number>>;
   readonly plain: number | undefined;
   readonly lost: number;
+  /** The requests that have failed after the goal's time. */
+  readonly late: readonly string[];
 }
 
 async function switchOff(loss: NodeLoss, node: string, hasPeer: boolean): Promise<Round> {
@@ -65,7 +70,15 @@ async function switchOff(loss: NodeLoss, node: string, hasPeer: boolean): Promis
   await users.untilServed();
   await sleep(PATIENCE);
   const lost = users.lost.length + (await loss.lostPayments(users)).length;
-  return { failing: users.failingFor(began), plain: peer && (peer.lastFailure() - began) / 1_000, lost };
+  const late = users.failed
+    .filter(({ sentAt }) => sentAt > began + GOAL_SECONDS * 1_000)
+    .map(({ sentAt, text }) => `${sentAt - began} ms: ${text.slice(0, 100)}`);
+  return {
+    late,
+    failing: users.failingFor(began),
+    plain: peer && (peer.lastFailure() - began) / 1_000,
+    lost,
+  };
 }
 
 /** Starts a pod on each node, and sends ten requests a second to their Service, each on a new connection. */
