@@ -2,6 +2,7 @@
 import { messageOf } from '../base/errors.ts';
 import { History } from './archive/history.ts';
 import { backupProcess, NoBackupProcess } from './archiver/control.ts';
+import { withProgress } from './archiver/show-progress.ts';
 import { openArchive, type ArchiveSource } from './installation.ts';
 import type { Work } from './restore/work.ts';
 
@@ -17,13 +18,14 @@ export async function currentHistory(request: FromArchive, work: Work): Promise<
   );
 }
 
+/** Only a flush that takes longer than this shows its progress. */
+const USUAL_FLUSH_MS = 5_000;
+
 /** An idle application's archive is up to a minute old, and a busy one's half a second. */
 export async function flushOwn({ source }: FromArchive, work: Work): Promise<void> {
   if (source?.from !== undefined) return;
-  await backupProcess(work)
-    .flush()
-    .catch((error: unknown) => {
-      if (!(error instanceof NoBackupProcess))
-        work.warn(`the latest writes are not in the archive: ${messageOf(error)}`);
-    });
+  await withProgress(backupProcess(work).flush(), work, USUAL_FLUSH_MS).catch((error: unknown) => {
+    if (!(error instanceof NoBackupProcess))
+      work.warn(`the latest writes are not in the archive: ${messageOf(error)}`);
+  });
 }

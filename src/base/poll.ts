@@ -6,6 +6,8 @@ export interface PollOptions {
   readonly interval: number;
   /** After this many ms one last attempt is made. An attempt in progress is not cancelled. */
   readonly timeout?: number;
+  /** The timeout starts again whenever this returns a new value other than undefined, which makes it a limit on silence. */
+  readonly progress?: (() => unknown) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -19,13 +21,18 @@ export interface PollOptions {
  */
 export async function pollUntil<T>(
   attempt: () => Promise<T | false | undefined> | T | false | undefined,
-  { interval, timeout, signal }: PollOptions,
+  { interval, timeout, progress, signal }: PollOptions,
 ): Promise<T | undefined> {
-  const deadline = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
-  const limit = AbortSignal.any([deadline, signal].filter((one) => one !== undefined));
+  const start = (): [deadline: AbortSignal | undefined, limit: AbortSignal] => {
+    const end = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
+    return [end, AbortSignal.any([end, signal].filter((one) => one !== undefined))];
+  };
+  let [[deadline, limit], reached] = [start(), progress?.()];
   while (true) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
+    const now = progress?.() ?? reached;
+    if (now !== reached) [[deadline, limit], reached] = [start(), now];
     // AbortSignal.any holds its sources weakly, so reading the deadline also keeps its timer from being collected.
     if (deadline?.aborted === true) return undefined;
     await sleep(interval, limit);

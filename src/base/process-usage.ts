@@ -127,6 +127,11 @@ function writtenBy(pid: number): number {
   return Number(/^write_bytes: (\d+)$/m.exec(readProcFile(`/proc/${pid}/io`))?.[1] ?? 0);
 }
 
+/** Returns the bytes that a process has read from and written to disks, or 0 if that cannot be read. */
+export function diskBytes(pid: number): number {
+  return Number(/^read_bytes: (\d+)$/m.exec(readProcFile(`/proc/${pid}/io`))?.[1] ?? 0) + writtenBy(pid);
+}
+
 function threadsOf(pid: number): [string, ThreadTimes][] {
   return tasksOf(pid).map((tid) => {
     const [ran = 0, waited = 0] = readProcFile(`/proc/${pid}/task/${tid}/schedstat`).split(' ').map(Number);

@@ -36,6 +36,8 @@ export interface HealthFacts {
   readonly refusal?: string | undefined;
   /** Why transactions are not being archived right now. */
   readonly obstacle?: string | undefined;
+  /** The long work that the archiver is doing. */
+  readonly progress?: string | undefined;
   /** `backup.interval`, by which the archive is behind on purpose. */
   readonly interval?: number | undefined;
   /** It is 0 for an empty archive. */
@@ -75,12 +77,14 @@ function stall({
   archivedUntil,
   skew = 0,
   interval = 0,
-  obstacle = 'it is catching up',
+  obstacle,
+  progress,
 }: HealthFacts): string | undefined {
   const isEmpty = archivedUntil === 0;
   if (now - Math.max(archivedUntil, startedAt) <= (isEmpty ? LIMITS.firstStart : LIMITS.stall + interval))
     return undefined;
-  return `${isEmpty ? 'nothing is archived' : `writes since ${timeText(archivedUntil + skew)} are not archived`}: ${obstacle}`;
+  const why = [progress, obstacle].filter((one) => one !== undefined).join('; ') || 'it is catching up';
+  return `${isEmpty ? 'nothing is archived' : `writes since ${timeText(archivedUntil + skew)} are not archived`}: ${why}`;
 }
 
 function otherProblem({ now, baseFailure, stateProblem, verification }: HealthFacts): string | undefined {

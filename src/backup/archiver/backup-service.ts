@@ -156,14 +156,16 @@ export class BackupService {
     if (this.#last === undefined)
       return { ...backupHealth({ ...own, archivedUntil: 0, hasBase: false }), to };
     const { archiver, maintenance, state, volumes } = this.#last;
-    const { known, baseFailure, progress = volumes.progress } = maintenance;
+    const { known, baseFailure } = maintenance;
     const { archivedUntil, problem: obstacle } = archiver;
+    const progress = archiver.progress ?? maintenance.progress ?? volumes.progress;
     const inexact = inexactOf(this.#last);
     const hasBase = maintenance.hasBase && inexact === undefined;
     const omitted = maintenance.omitted?.length ? describeOmitted(maintenance.omitted) : undefined;
     const problems = {
       refusal: own.refusal ?? archiver.refusal,
       obstacle,
+      progress: archiver.progress,
       baseFailure,
       volumes: volumes.facts,
       stateProblem: state.problem,
@@ -222,9 +224,11 @@ export class BackupService {
 
   /**
    * Waits until the archive has everything that has committed so far.
+   * @param within a limit in ms. Without it, this waits for as long as the archive makes progress.
    * @returns a time that restores all of that, as the machine's clock shows it
    */
-  async flush(timeout: number = TIMING.flush): Promise<number> {
+  async flush(within?: number): Promise<number> {
+    const timeout = within ?? TIMING.flush;
     const { archiver, state } = await this.#current(timeout);
     const [time, failedBefore] = [this.#clock.now(), archiver.failedWrites];
     await state.store(true);
@@ -239,7 +243,8 @@ export class BackupService {
     };
     const isHopeless = (): boolean =>
       archiver.refusal !== undefined || archiver.failedWrites >= failedBefore + FLUSH_ATTEMPTS;
-    await pollUntil(() => isDone() || isHopeless(), { interval: TIMING.poll, timeout });
+    const progress = within === undefined ? (): unknown => archiver.progressTowards(time) : undefined;
+    await pollUntil(() => isDone() || isHopeless(), { interval: TIMING.poll, timeout, progress });
     if (isDone()) return (until ?? time) + this.#clock.skew;
     if (archiver.problem !== undefined) throw new OperationError(archiver.problem);
     throw new CatchingUp('the archive has not caught up with the database');
@@ -251,7 +256,7 @@ export class BackupService {
       this.#session?.maintenance.reopenIfEmptied(),
       sleep(TIMING.check, undefined, { ref: false }),
     ]);
-    // A base backup waits much longer for a large transaction than a flush does.
+    // A base backup waits much longer for an archive that has stalled than a flush does.
     await this.flush().catch((error: unknown) => {
       if (!(error instanceof CatchingUp)) throw error;
     });

@@ -1,6 +1,7 @@
 /** Copies the database's transactions into the archive, from the entry at which it was opened. */
 import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
+import { megabytes } from '../../base/format.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { EventSplitter, TransactionTracker } from '../../database/backup/binlog-events.ts';
@@ -55,6 +56,7 @@ export class LogArchiver {
   #onPolled: (() => void) | undefined;
   #token: string | undefined;
   #tokenAt = -Infinity;
+  #storing: string | undefined;
   /** How often in a row an entry could not be written. */
   failedWrites = 0;
   /** Why this database is not archived until the user acts. */
@@ -74,8 +76,24 @@ export class LogArchiver {
     this.follower = new LogFollower({ ...deps, clock: deps.archive.clock, restoredPoint }, head);
   }
 
+  /** A server that is being scanned responds, whatever the last poll has found. */
   get problem(): string | undefined {
-    return this.#problems.write ?? this.#problems.read;
+    const { progress, scanFailure } = this.follower;
+    return this.#problems.write ?? (progress === undefined ? this.#problems.read : scanFailure);
+  }
+
+  /** Describes the work on a large transaction or a long log. */
+  get progress(): string | undefined {
+    return this.#storing ?? this.follower.progress;
+  }
+
+  /**
+   * Returns a value that changes while the archive gets closer to `time`. Later writes and repeated attempts do not count, so that
+   * a wait for it ends.
+   */
+  progressTowards(time: number): string | undefined {
+    const { head, problem, progress } = this;
+    return problem === undefined && (head?.time ?? 0) < time ? `${head?.number} ${progress}` : undefined;
   }
 
   /** The archive has every write of the application before this time. */
@@ -218,7 +236,12 @@ export class LogArchiver {
     const { archive, log } = this.#deps;
     const { header, items } = (this.#unsent ??= await this.#nextEntry());
     const startedAt = archive.clock.now();
-    const entry = await archive.append(header, logOf(items));
+    const entry = await archive
+      .append(
+        header,
+        logOf(items, (text) => (this.#storing = text)),
+      )
+      .finally(() => (this.#storing = undefined));
     this.#deps.site?.onAppend(entry);
     if (entry === undefined) throw new Superseded('another process has written to the archive');
     if (entry.from !== undefined) log('follows the restored database');
@@ -237,21 +260,27 @@ export class LogArchiver {
   }
 }
 
-async function* logOf(items: readonly Followed[]): AsyncGenerator<Buffer, void> {
+async function* logOf(
+  items: readonly Followed[],
+  progress: (text: string) => void,
+): AsyncGenerator<Buffer, void> {
   for (const [index, item] of items.entries()) {
     if (item.kind !== 'batch') continue;
     if (index === 0) yield logStart(item);
     if (typeof item.content === 'string') yield Buffer.from(item.content, 'base64');
-    else yield* largeTransaction(item);
+    else yield* largeTransaction(item, progress);
   }
 }
 
 /** The file may have been purged, truncated or replaced since it was scanned, so the transaction is checked again. */
-async function* largeTransaction(item: FollowedBatch): AsyncGenerator<Buffer, void> {
+async function* largeTransaction(
+  item: FollowedBatch,
+  progress: (text: string) => void,
+): AsyncGenerator<Buffer, void> {
   const { server, content, size, beforeRestore, position } = item;
   const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
   const over = new AbortController();
-  let isSame = false;
+  let [isSame, read] = [false, 0];
   try {
     const request = { ...(content as LogOffset), size, beforeRestore };
     for await (const chunk of (await server.readEvents(request, over.signal)) as AsyncIterable<Buffer>) {
@@ -261,6 +290,8 @@ async function* largeTransaction(item: FollowedBatch): AsyncGenerator<Buffer, vo
         .at(-1);
       isSame = last?.isLast === true && last.transaction.fingerprint() === position.print;
       noteStreamed(chunk);
+      read += chunk.length;
+      progress(`storing a large transaction (${megabytes(read)} of ${megabytes(size)})`);
       yield chunk;
     }
   } catch (cause) {

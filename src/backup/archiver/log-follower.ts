@@ -3,11 +3,13 @@
  * history. Where the binary log has a gap, it begins a new segment. A database with another history is not followed.
  */
 import { messageOf, OperationError } from '../../base/errors.ts';
+import { megabytes } from '../../base/format.ts';
 import type {
   BackupServer,
   BridgeRequest,
   FollowRequest,
   FollowResult,
+  OnProgress,
 } from '../../database/backup/backup-server.ts';
 import { transactionsIn } from '../../database/backup/binlog-events.ts';
 import type { LogBatch, LogPosition, LogRead } from '../../database/backup/binlog-scan.ts';
@@ -59,6 +61,9 @@ export class OtherHistory extends OperationError {}
 /** How long the former primary gets to come back with transactions that only its log has, in ms. */
 const PATIENCE_MS = 15_000;
 
+/** An ordinary request reads less of the log than this. */
+const LONG_SCAN_BYTES = 4 * 1024 ** 2;
+
 export const UNRECORDED_RESTORE = 'the database was restored, and the archive has no record of the point';
 
 interface Progress {
@@ -85,6 +90,9 @@ export class LogFollower {
   omitted: Base['omitted'];
   /** When it last saw a schema change. */
   schemaChangedAt = 0;
+  /** Why the last long scan has failed, until a poll succeeds. */
+  scanFailure: string | undefined;
+  #poll: { scan?: { readonly server: string; readonly bytes: number } } = {};
 
   /** @param last the end of the archive, unless it is empty */
   constructor(
@@ -102,6 +110,12 @@ export class LogFollower {
     return this.#times.completeUntil;
   }
 
+  /** Describes the poll in progress, if it has to read much of a log. */
+  get progress(): string | undefined {
+    const { scan } = this.#poll;
+    return scan && `reading the binary log of ${scan.server} (${megabytes(scan.bytes)} so far)`;
+  }
+
   /** Returns an archive time that covers all commits before `time`, once they have been returned. */
   covering(time: number): number | undefined {
     return this.completeUntil >= time ? this.#times.last : undefined;
@@ -112,6 +126,24 @@ export class LogFollower {
    * @throws OperationError while nothing can be read
    */
   async poll(): Promise<Progress> {
+    try {
+      const found = await this.#read();
+      this.scanFailure = undefined;
+      return found;
+    } finally {
+      this.#poll = {};
+    }
+  }
+
+  /** A server that another has outrun may still be scanning after its poll, which then no longer shows. */
+  #watch({ id }: BackupServer): OnProgress {
+    const poll = this.#poll;
+    return (bytes) => {
+      if (bytes > LONG_SCAN_BYTES) poll.scan = { server: id, bytes };
+    };
+  }
+
+  async #read(): Promise<Progress> {
     const startedAt = this.#deps.clock.now();
     const [primary, result] = await this.#askPrimary();
     if (result.kind === 'broken') return this.#repair(primary, result, startedAt);
@@ -127,7 +159,7 @@ export class LogFollower {
     // All are asked at once, because one that hangs would delay the others.
     const answers = servers.map(async (server): Promise<PrimaryAnswer> => {
       const result = await server
-        .follow({ after: this.position, cursor: this.#cursor })
+        .follow({ after: this.position, cursor: this.#cursor }, undefined, this.#watch(server))
         .catch((error: unknown) => {
           problems.push(`${server.id}: ${messageOf(error)}`);
           throw error;
@@ -141,7 +173,11 @@ export class LogFollower {
       return answer;
     } catch {
       [this.primary, this.#cursor] = [undefined, undefined];
-      throw new OperationError(['no primary of the database responds', ...problems].join('; '));
+      const { scan } = this.#poll;
+      if (scan === undefined)
+        throw new OperationError(['no primary of the database responds', ...problems].join('; '));
+      this.scanFailure = [`a scan has failed after ${megabytes(scan.bytes)}`, ...problems].join('; ');
+      throw new OperationError(this.scanFailure);
     }
   }
 
@@ -221,7 +257,7 @@ export class LogFollower {
     request: BridgeRequest,
   ): Promise<{ readonly server: BackupServer; readonly read: LogRead } | undefined> {
     const answers = (await this.#deps.servers()).map(async (server) => {
-      const read = await server.bridge(request);
+      const read = await server.bridge(request, undefined, this.#watch(server));
       // Only the end of replaced data can be empty.
       if (read === null || (read.batches.length === 0 && request.beforeRestore === undefined))
         throw new Error('it lacks them');

@@ -20,7 +20,7 @@ export interface BaseRequest {
   readonly signal: AbortSignal;
 }
 
-/** How long the archiver may take to catch up, before and after the backup, in ms. */
+/** How long the archiver may make no progress while it catches up, before and after the backup, in ms. */
 const CATCH_UP = { interval: 50, timeout: 600_000 };
 
 export async function takeBase(request: BaseRequest): Promise<Base> {
@@ -28,7 +28,7 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
   const { follower } = archiver;
   const startedAt = now();
   archiver.hurry(startedAt);
-  await catchUp(request, () => archiver.archivedUntil >= startedAt);
+  await catchUp(request, startedAt, () => archiver.archivedUntil >= startedAt);
   const [{ head }, { primary, source }] = [archiver, follower];
   if (head === undefined || primary === undefined)
     throw new OperationError('no primary of the database responds');
@@ -43,6 +43,7 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
     archiver.flush(time);
     await catchUp(
       request,
+      time,
       () =>
         ((archiver.head?.time ?? 0) >= time &&
           sequenceOf(archiver.head?.position.gtid) >= sequenceOf(gtid)) ||
@@ -78,8 +79,13 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
   }
 }
 
-async function catchUp({ archiver, signal }: BaseRequest, isDone: () => boolean): Promise<void> {
-  if (await pollUntil(isDone, { ...CATCH_UP, signal })) return;
+async function catchUp(
+  { archiver, signal }: BaseRequest,
+  time: number,
+  isDone: () => boolean,
+): Promise<void> {
+  const progress = (): unknown => archiver.progressTowards(time);
+  if (await pollUntil(isDone, { ...CATCH_UP, progress, signal })) return;
   throw new OperationError(archiver.problem ?? 'the archive has not caught up with the database');
 }
 

@@ -4,12 +4,15 @@ import type { DatabaseSettings } from '../../app/database-settings.ts';
 import type { LogOffset, LogPosition, LogRead } from './binlog-scan.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 
+/** Gets how much a request has done so far: the bytes of the log that it has read, or the files that it has deleted. */
+export type OnProgress = (done: number) => void;
+
 export interface BackupServer {
   readonly id: string;
-  /** Reads the transactions that no failover can discard any more. `progress` is called for each chunk of the log. */
-  follow(request: FollowRequest, signal?: AbortSignal, progress?: () => void): Promise<FollowResult>;
+  /** Reads the transactions that no failover can discard any more. */
+  follow(request: FollowRequest, signal?: AbortSignal, progress?: OnProgress): Promise<FollowResult>;
   /** Reads transactions that the primary's log lacks. Returns null if this server cannot prove that it has them. */
-  bridge(request: BridgeRequest, signal?: AbortSignal, progress?: () => void): Promise<LogRead | null>;
+  bridge(request: BridgeRequest, signal?: AbortSignal, progress?: OnProgress): Promise<LogRead | null>;
   /** Streams a transaction that was too large for its batch. */
   readEvents(request: EventsRequest, signal: AbortSignal): Promise<Readable>;
   /** Streams a base backup, compressed with zstd. It is complete only if `baseResult` then says so. */
@@ -26,7 +29,7 @@ export interface BackupServer {
   /** Has the database continue with the staged data. */
   commit(request: { readonly restore: number }): Promise<void>;
   /** Deletes the data that a restore has replaced. */
-  discard(request: { readonly restore: number }): Promise<void>;
+  discard(request: { readonly restore: number }, signal?: AbortSignal, progress?: OnProgress): Promise<void>;
   describe(): Promise<ServerDescription>;
   readonly site: SiteServer;
 }

@@ -78,8 +78,8 @@ export interface ReadOptions {
   readonly start: number;
   readonly end: number;
   readonly maxBytes: number;
-  /** Called for each chunk that is read. It may throw to cancel. */
-  readonly onChunk?: (() => void) | undefined;
+  /** Gets the size of each chunk that is read. It may throw to cancel. */
+  readonly onChunk?: ((bytes: number) => void) | undefined;
 }
 
 /** Yields the complete transactions between two offsets of a file, except local ones. */
@@ -91,7 +91,7 @@ export async function* readTransactions(
   let offset = start;
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
   for await (const chunk of readChunks(path, start, end)) {
-    onChunk?.();
+    onChunk?.(chunk.length);
     for (const event of splitter.push(chunk)) {
       const found = tracker.add(event);
       offset += event.length;

@@ -1,5 +1,5 @@
 /** A `BackupServer` that has the server's files and its socket. */
-import { cp, mkdir, rename, rm, stat } from 'node:fs/promises';
+import { cp, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -17,6 +17,7 @@ import type {
   EventsRequest,
   FollowRequest,
   FollowResult,
+  OnProgress,
   ServerDescription,
 } from './backup-server.ts';
 import { writeBaseBackup } from './base-backup.ts';
@@ -111,7 +112,7 @@ export class LocalServer implements BackupServer {
   async follow(
     { after, cursor }: FollowRequest,
     signal?: AbortSignal,
-    progress?: () => void,
+    progress?: OnProgress,
   ): Promise<FollowResult> {
     const sequence = await this.#deps.role.safeSequence();
     if (sequence === undefined) return { kind: 'not-primary' };
@@ -198,7 +199,7 @@ export class LocalServer implements BackupServer {
   async bridge(
     { after, until, beforeRestore }: BridgeRequest,
     signal?: AbortSignal,
-    progress?: () => void,
+    progress?: OnProgress,
   ): Promise<LogRead | null> {
     const [data, onChunk] = [this.#dataOf(beforeRestore), onChunkOf(signal, progress)];
     const isProven =
@@ -308,8 +309,9 @@ export class LocalServer implements BackupServer {
       await this.#query((session) => session.run('SHUTDOWN')).catch(() => undefined);
   }
 
-  discard({ restore }: { readonly restore: number }): Promise<void> {
-    return rm(replacedData(this.#deps.folder, Math.trunc(restore)), { recursive: true, force: true });
+  discard({ restore }: { readonly restore: number }, _?: AbortSignal, progress?: OnProgress): Promise<void> {
+    let files = 0;
+    return removeTree(replacedData(this.#deps.folder, Math.trunc(restore)), () => progress?.((files += 1)));
   }
 
   async describe(): Promise<ServerDescription> {
@@ -344,10 +346,23 @@ export async function move(from: string, to: string): Promise<void> {
   });
 }
 
+async function removeTree(folder: string, onRemoved: () => void): Promise<void> {
+  // The last `rm` reports what cannot be read.
+  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+  for (const entry of entries)
+    if (entry.isDirectory()) await removeTree(join(folder, entry.name), onRemoved);
+    else await rm(join(folder, entry.name), { force: true }).then(onRemoved);
+  await rm(folder, { recursive: true, force: true });
+}
+
 /** A scan whose client is gone would only slow down the next one. */
-function onChunkOf(signal: AbortSignal | undefined, progress: (() => void) | undefined): () => void {
-  return () => {
+function onChunkOf(
+  signal: AbortSignal | undefined,
+  progress: OnProgress | undefined,
+): (bytes: number) => void {
+  let read = 0;
+  return (bytes) => {
     signal?.throwIfAborted();
-    progress?.();
+    progress?.((read += bytes));
   };
 }

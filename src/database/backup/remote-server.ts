@@ -9,11 +9,11 @@ import { withSilenceLimit } from '../../base/silence-limit.ts';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
-import type { BackupServer, SiteServer } from './backup-server.ts';
+import type { BackupServer, OnProgress, SiteServer } from './backup-server.ts';
 
 /** A frozen server must not delay the archive for long, because another one takes over. */
 const FOLLOW_TIMEOUT_MS = 2_000;
-/** A server that has just started may be slow. A scan of the log may take any time, and only its silence is limited. */
+/** A server that has just started may be slow. For work that grows with the data, these limit only its silence. */
 const SEARCH_TIMEOUT_MS = 30_000;
 
 /** @param certificate returns the certificate, which can be rotated at any time */
@@ -33,6 +33,10 @@ export function remoteServer(
     const to = { protocol: 'https:', host, port, path: '/backup/call', agent: pool.agent };
     yield* overHttp({ ...to, check })(request, signal);
   };
+  return serverOver(id, transport);
+}
+
+export function serverOver(id: string, transport: Transport): BackupServer {
   const within = (timeout: number): Remote<BackupServer & SiteServer> =>
     client(transport, AbortSignal.timeout(timeout));
   // Streams take as long as they need, and have a signal of their own.
@@ -40,16 +44,17 @@ export function remoteServer(
   return {
     id,
     ...only(streams, ['readEvents', 'base', 'digest', 'stage']),
-    follow: (query) =>
-      withSilenceLimit(query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS, (...watch) =>
-        streams.follow(query, ...watch),
+    follow: (query, ...watch) =>
+      untilSilent(streams.follow, query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS)(
+        query,
+        ...watch,
       ),
-    bridge: (query) => withSilenceLimit(SEARCH_TIMEOUT_MS, (...watch) => streams.bridge(query, ...watch)),
+    bridge: untilSilent(streams.bridge, SEARCH_TIMEOUT_MS),
     baseResult: (query) => within(SEARCH_TIMEOUT_MS).baseResult(query),
     omitted: (query) => within(SEARCH_TIMEOUT_MS).omitted(query),
     isMigrating: (query) => within(FOLLOW_TIMEOUT_MS).isMigrating(query),
     commit: (query) => within(SEARCH_TIMEOUT_MS).commit(query),
-    discard: (query) => within(SEARCH_TIMEOUT_MS).discard(query),
+    discard: untilSilent(streams.discard, SEARCH_TIMEOUT_MS),
     describe: () => within(FOLLOW_TIMEOUT_MS).describe(),
     site: {
       fence: (query) => within(SEARCH_TIMEOUT_MS).fence(query),
@@ -57,4 +62,17 @@ export function remoteServer(
       apply: streams.apply,
     },
   };
+}
+
+type Work<Query, Result> = (query: Query, signal?: AbortSignal, progress?: OnProgress) => Promise<Result>;
+
+/** Returns a method that fails once the server has reported no progress for `silenceMs`. */
+function untilSilent<Query, Result>(work: Work<Query, Result>, silenceMs: number): Work<Query, Result> {
+  return (query, signal, progress) =>
+    withSilenceLimit(silenceMs, (limit, heard) =>
+      work(query, signal === undefined ? limit : AbortSignal.any([limit, signal]), (bytes) => {
+        heard();
+        progress?.(bytes);
+      }),
+    );
 }

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationError } from '../../base/errors.ts';
+import { diskBytes } from '../../base/process-usage.ts';
+import { withSilenceLimit } from '../../base/silence-limit.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { Account } from '../accounts.ts';
 import type { ChildServer } from '../server/child-server.ts';
@@ -25,8 +27,8 @@ import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { ServerSession } from '../server/server-session.ts';
 
-/** How long a server may take to respond after it starts, including crash recovery, in ms. */
-const START_TIMEOUT = 600_000;
+/** How long a starting server may neither respond nor use its disk, in ms. Crash recovery may take any time. */
+const START_SILENCE = 600_000;
 /** A disk with fewer free bytes than this counts as full. */
 const MIN_FREE_BYTES = 1_048_576;
 const POLL = 20;
@@ -198,13 +200,15 @@ export class AgentServer implements MemberServer {
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0);
-    await this.#untilResponding();
+    await withSilenceLimit(START_SILENCE, (silence) => this.#untilResponding(silence), this.#activity);
   }
 
-  async #untilResponding(): Promise<void> {
+  readonly #activity = (): number => diskBytes(this.#deps.child.pid ?? 0);
+
+  async #untilResponding(silence: AbortSignal): Promise<void> {
     const { child, admin, signal } = this.#deps;
     const isGalera = (await readIfThere(this.#history)) === GALERA;
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
+    const limit = AbortSignal.any([signal, silence]);
     for (;;) {
       if (!this.isRunning) {
         const exit = child.run?.exit ?? 'MariaDB has exited';
@@ -269,7 +273,7 @@ export class AgentServer implements MemberServer {
 
   async replay(server: ServerSession): Promise<void> {
     const { target, socketPath, admin } = this.#deps;
-    await replayRelayLog(server, { ...target, socketPath, admin: await admin() });
+    await replayRelayLog(server, { ...target, socketPath, admin: await admin(), activity: this.#activity });
     if (existsSync(this.#outrun))
       throw new OperationError('it went on acknowledging writes while its clone was taken');
     const before = await readIfThere(this.#boot);

@@ -6,6 +6,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../base/errors.ts';
+import { withSilenceLimit } from '../../base/silence-limit.ts';
 import type { Account } from '../accounts.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
@@ -15,7 +16,8 @@ import { relayStart } from './relay-start.ts';
 
 /** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;
-const TIMEOUT = 300_000;
+/** How long the server may neither take statements nor use its disk. */
+const SILENCE_MS = 300_000;
 /**
  * MariaDB's largest packet, in bytes. The replay needs it because the rows of one statement arrive as one base64
  * packet.
@@ -27,6 +29,8 @@ export interface RelayReplayOptions extends ToolEnvironment {
   readonly folder: string;
   readonly socketPath: string;
   readonly admin: Account;
+  /** Returns a number that changes while the server works, because a single statement may take hours. */
+  readonly activity: () => number;
 }
 
 /** Returns the paths of a server's relay logs, oldest first. A primary has none. */
@@ -44,9 +48,8 @@ export async function replayRelayLog(server: ServerSession, options: RelayReplay
   const { files, offset } = await relayStart(logs, sequenceOf(applied));
   const packet = Number(await server.text('@@GLOBAL.max_allowed_packet'));
   await server.rows('SET GLOBAL max_allowed_packet = ?', [LARGEST_PACKET]);
-  try {
-    await withLogin(options, options.admin, options.socketPath, async (login) => {
-      const signal = AbortSignal.timeout(TIMEOUT);
+  const apply = (signal: AbortSignal, progress: () => void): Promise<void> =>
+    withLogin(options, options.admin, options.socketPath, async (login) => {
       const from = applied === '' ? [] : [`--start-position=${applied}`];
       const reader = startTool(
         ['mariadb-binlog', '--no-defaults', '--force-read', `--offset=${offset}`, ...from, ...files],
@@ -63,7 +66,7 @@ export async function replayRelayLog(server: ServerSession, options: RelayReplay
       if (stdout === null || stdin === null)
         throw new OperationError('the relay log could not be piped to the server');
       const [, said, answered] = await Promise.all([
-        pipeline(stdout, stdin),
+        pipeline(stdout.on('data', progress), stdin),
         reader.done.catch(unlessApplied),
         client.done,
       ]);
@@ -72,6 +75,8 @@ export async function replayRelayLog(server: ServerSession, options: RelayReplay
         .filter((line) => line.trim() !== '' && !HARMLESS.test(line));
       if (wrong.length > 0) throw new OperationError(wrong.join('; '));
     });
+  try {
+    await withSilenceLimit(SILENCE_MS, apply, options.activity);
   } finally {
     await server.rows('SET GLOBAL max_allowed_packet = ?', [packet]);
     // What was applied before a failure must not be requested again. A fresh clone has no binary log yet.

@@ -1,14 +1,21 @@
 /** The archiver, its store, clocks, retention and restores under seeded faults. The soak tells more stories. */
 import assert from 'node:assert/strict';
+import { PassThrough, Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { ArchiveClock } from '../../../src/backup/archive/archive-clock.ts';
 import { Archive } from '../../../src/backup/archive/archive.ts';
 import type { EntryHeader } from '../../../src/backup/archive/format.ts';
 import { LogFollower } from '../../../src/backup/archiver/log-follower.ts';
+import { only, serve } from '../../../src/base/calls/serve.ts';
+import { sleep } from '../../../src/base/sleep.ts';
+import type { BackupServer } from '../../../src/database/backup/backup-server.ts';
+import { serverOver } from '../../../src/database/backup/remote-server.ts';
+import { VirtualTime } from '../../simulation/virtual-time.ts';
 import { randomFrom } from '../../support/random.ts';
 import { soak } from '../../support/soak.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
+import { SimulatedMachine } from './simulated-machine.ts';
 import { compressSynchronously } from './simulated-store.ts';
 import { FAULTS, Story, type Fault } from './story.ts';
 
@@ -36,6 +43,61 @@ soak('that holds too after a merge of old entries, which may be killed', async (
     merged += (await Story.run(SEED + index, ['merge', ...faults])).counts.merged;
   }
   assert.ok(merged > 0);
+});
+
+/** Returns the server as the backup process sees it through an agent. */
+function behindAgent(id: string, methods: object): BackupServer {
+  const calls = serve(methods);
+  return serverOver(id, (request, signal) => {
+    const output = new PassThrough({ signal });
+    calls(Readable.from([Buffer.from(request as string)]), output, signal).catch(() => undefined);
+    return output;
+  });
+}
+
+test('a transaction that takes an hour to read is archived, a flush waits for it, and the status shows the progress', async () => {
+  using time = new VirtualTime();
+  const machine = new SimulatedMachine('a', time, new MemoryStore());
+  const { database, work } = machine;
+  let [chunks, silence] = [0, 0];
+  const follow: BackupServer['follow'] = async (request, signal, progress) => {
+    await sleep(silence, signal);
+    for (let chunk = 1; chunk <= chunks; chunk += 1) {
+      await sleep(1_500);
+      signal?.throwIfAborted();
+      progress?.(chunk * 1e6);
+    }
+    chunks = 0;
+    return database.follow(request);
+  };
+  const server = behindAgent(database.id, { ...only(database, ['base', 'baseResult']), follow });
+  Object.assign(work.installation, { servers: async () => [server] });
+  machine.start();
+  const { service } = machine.running ?? assert.fail();
+  const shows = (text: RegExp): Promise<void> => {
+    const end = time.now + 600_000;
+    return time.until(
+      () =>
+        text.test(service.status().problem ?? '') ||
+        (time.now > end && assert.fail(service.status().problem)),
+    );
+  };
+  await time.until(() => machine.isHealthy);
+
+  [chunks, silence] = [2_400, 40_000];
+  database.write('large');
+  await shows(/no primary of the database responds; database: no progress/);
+  silence = 0;
+  await shows(/are not archived: reading the binary log of database \(10\.0 MB so far\)$/);
+  let flushed: unknown;
+  time.after(0, () =>
+    service.flush().then(
+      () => (flushed = true),
+      (error: unknown) => (flushed = error),
+    ),
+  );
+  await time.until(() => flushed !== undefined);
+  assert.deepEqual([flushed, chunks, service.status().problem], [true, 0, undefined]);
 });
 
 /** Has every entry written with a changed header. */
