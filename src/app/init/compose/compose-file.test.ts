@@ -357,6 +357,20 @@ test('an invalid file is refused with its place, and without its text', async ()
     );
 });
 
+test('variables that multiply are refused in every file that expands them', async () => {
+  const doubling = (name: string): string => `${name}=hunter2\n${`${name}=$${name}$${name}\n`.repeat(40)}`;
+  const web = (more: string): string => `services: { web: { image: web, ${more} } }`;
+  const projects = {
+    '.env': { '.env': doubling('A'), 'compose.yaml': web('') },
+    'web.env': { 'web.env': doubling('TOKEN'), 'compose.yaml': web('env_file: web.env') },
+    'compose.yaml': { '.env': `A=${'a'.repeat(1e5)}`, 'compose.yaml': web(`command: ${'$A'.repeat(1e4)}`) },
+  };
+  for (const [file, files] of Object.entries(projects))
+    await assert.rejects(translate(files), {
+      message: new RegExp(`^${file}: a value that uses \\$\\{\\w+\\} expands to more than 256 KiB`),
+    });
+});
+
 test('the last service in a chain of extends wins, even if it repeats the value of the first', async () => {
   const own = (value: string): object => ({
     environment: { MODE: value },
@@ -385,7 +399,7 @@ test('the last service in a chain of extends wins, even if it repeats the value 
 test("variables are interpolated by Compose's rules", () => {
   const text = '$A ${EMPTY:-x} ${EMPTY-x} ${NO:-${A}} ${A:+y} ${NO+y} $$A ${NO} ${NO:?e} ${TOKEN}';
   assert.equal(
-    readable(interpolate(text, (name) => ({ A: 'a', EMPTY: '', TOKEN: 't' })[name])),
+    readable(interpolate(text, (name) => ({ A: 'a', EMPTY: '', TOKEN: 't' })[name], '.env')),
     'a x  a y  $A ${NO} ${NO} ${TOKEN}',
   );
 });

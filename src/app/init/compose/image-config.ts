@@ -133,7 +133,7 @@ function instructionsIn(dockerfile: string, { args = {} }: Pick<Build, 'args'>):
   return [...lines.matchAll(/^[ \t]*(\w+)[ \t]+(.*\S)/gm)].map(([, word = '', written = '']) => {
     const keyword = word.toUpperCase();
     if (/^(CMD|ENTRYPOINT|HEALTHCHECK|RUN)$/.test(keyword)) return [keyword, written];
-    const text = interpolate(written, (name) => given.get(name) ?? variables.get(name));
+    const text = interpolate(written, (name) => given.get(name) ?? variables.get(name), 'Dockerfile');
     if (/^(ARG|ENV)$/.test(keyword))
       for (const [name, value] of variableEntries(assignments(text))) variables.set(name, value);
     return [keyword, text];

@@ -1,6 +1,7 @@
 /** Parses `.env` and `env_file` as Compose does, which differs from `envFrom` mainly by expanding variables. Pure. */
 import { interpolate, type Lookup } from './interpolate.ts';
-import { invalid, type ComposeText } from './parse-compose.ts';
+import { invalid } from './invalid.ts';
+import type { ComposeText } from './parse-compose.ts';
 import { withoutMarks } from './placeholder.ts';
 
 /** White space, a comment, a name alone, or an assignment, whose value may span lines if it is quoted. */
@@ -36,7 +37,7 @@ export function parseDotenvs(files: readonly Dotenv[], outer: Lookup): Map<strin
   for (const file of files)
     for (const [, name, ...forms] of entriesIn(file)) {
       if (name === undefined) continue;
-      const value = (file.isRaw === true ? forms[0] : valueOf(forms, lookup)) ?? outer(name);
+      const value = (file.isRaw === true ? forms[0] : valueOf(forms, lookup, file.name)) ?? outer(name);
       if (value !== undefined) variables.set(name, value);
     }
   return variables;
@@ -53,10 +54,11 @@ function entriesIn({ name, text, isRaw }: Dotenv): RegExpExecArray[] {
 function valueOf(
   [double, single, plain]: readonly (string | undefined)[],
   lookup: Lookup,
+  file: string,
 ): string | undefined {
   if (single !== undefined) return single.replaceAll(/\\[^]/g, (escape) => (escape === "\\'" ? "'" : escape));
   const text =
     double?.replaceAll(/\\(.)/g, (escape, letter: string) => ESCAPES[letter] ?? escape) ??
     plain?.replace(/ #.*/, '').trimEnd();
-  return text === undefined ? undefined : interpolate(text, lookup);
+  return text === undefined ? undefined : interpolate(text, lookup, file);
 }

@@ -6,7 +6,8 @@ import { valueAt } from '../../../../base/raw-value.ts';
 import type { Compose, ComposeService } from './compose-schema.ts';
 import { parseDotenvs, type Dotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';
-import { invalid, merge, parseCompose, type ParsedCompose } from './parse-compose.ts';
+import { invalid } from './invalid.ts';
+import { merge, parseCompose, type ParsedCompose } from './parse-compose.ts';
 import { filled, hasPlaceholder, readable } from './placeholder.ts';
 
 export interface ProjectSource {

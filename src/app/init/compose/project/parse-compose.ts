@@ -1,10 +1,10 @@
 /** Parses a Compose file, and merges one model into another. Pure. */
 import { isPair, isScalar, LineCounter, parseDocument, visit, type Document } from 'yaml';
-import { UserError } from '../../../../base/errors.ts';
 import { isMap, valueAt } from '../../../../base/raw-value.ts';
 import { formatPath } from '../../../file-error.ts';
 import { composeSchema, type Compose } from './compose-schema.ts';
 import { interpolateAll, type Lookup } from './interpolate.ts';
+import { invalid } from './invalid.ts';
 
 export interface ComposeText {
   readonly name: string;
@@ -26,16 +26,12 @@ export interface ParsedCompose {
  */
 export function parseCompose(file: ComposeText, lookup: Lookup): ParsedCompose {
   const { data, replaced } = readDocument(file);
-  const parsed = composeSchema.safeParse(withoutEmptyKeys(interpolateAll(data, lookup), 3) ?? {});
+  const parsed = composeSchema.safeParse(withoutEmptyKeys(interpolateAll(data, lookup, file.name), 3) ?? {});
   if (parsed.success) return { name: file.name, compose: parsed.data, data, replaced };
   const path = formatPath(parsed.error.issues[0]?.path.map(String) ?? []);
   throw invalid(
     `${file.name}: ${path === '' ? 'the file' : path} does not have the form that Compose defines`,
   );
-}
-
-export function invalid(problem: string): UserError {
-  return new UserError(`${problem}. Correct it, or run \`holdfast init --no-compose\`.`);
 }
 
 function readDocument({ name, text }: ComposeText): { data: unknown; replaced: ReadonlySet<string> } {

@@ -1,0 +1,5 @@
+import { UserError } from '../../../../base/errors.ts';
+
+export function invalid(problem: string): UserError {
+  return new UserError(`${problem}. Correct it, or run \`holdfast init --no-compose\`.`);
+}
