@@ -6,10 +6,12 @@ import {
   HEALTHY,
   OUTAGE,
   PRIMARY,
+  REPLICA,
   service,
   TABLE_WARNINGS,
 } from '../../../test/support/statuses.ts';
 import { describeOmitted } from '../../backup/messages.ts';
+import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 
@@ -41,6 +43,21 @@ test('an outage does not take the blame for a missing image or an unreachable st
     'failing database < backup',
     'failing web-2',
   ]);
+});
+
+test('a database or a server that fails on a full volume leads with that volume', () => {
+  const first = (state: string, free: number): string | undefined => {
+    const warnings = volumeWarnings({ size: 1e9, used: 1e9 - free, free });
+    const members = [
+      { ...PRIMARY, state },
+      { ...REPLICA, state: 'unready', warnings },
+    ];
+    return problemsOf({ ...HEALTHY, database: { ...HEALTHY.database, state, members } })[0]?.reason;
+  };
+  for (const state of ['unready', 'ready']) {
+    assert.match(first(state, 4_096) ?? '', /^the volume of db-1 is full: free some space.*\nit is unready$/);
+    assert.equal(first(state, 1e8), 'it is unready');
+  }
 });
 
 test('a first start is no outage', () => {

@@ -1,5 +1,6 @@
 /** Lists what is wrong with an application, for `status`, `deploy`, the App's conditions, the dashboard and drills. Pure. */
 import { counted, duration, firstLine } from '../../base/format.ts';
+import { fullVolume } from '../../database/storage/volume-warning.ts';
 import { isFailedState } from '../../platform/components.ts';
 import type { JobStatus } from '../../platform/job-status.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
@@ -26,7 +27,17 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...ofBackup(status),
     ...(status.redundancy ?? []).flatMap((text) => warning(status.name, text, 'status')),
   ]);
-  return orderProblems([...found, ...ofWaits(status, found.filter(affectsReadiness))]);
+  const waits = ofWaits(status, found.filter(affectsReadiness));
+  return orderProblems([...found.map((one) => withFullVolume(one, status.database)), ...waits]);
+}
+
+/** A server on a full volume fails in many ways, most of which do not name the volume. */
+function withFullVolume(symptom: Symptom, { members = [] }: AppStatus['database']): Symptom {
+  const { kind, part, reason } = symptom;
+  const [cause] = members
+    .filter(({ id }) => kind === 'database-down' || (kind === 'database-server' && id === part))
+    .flatMap(({ id, warnings }) => fullVolume(id, warnings) ?? []);
+  return cause === undefined ? symptom : { ...symptom, reason: `${cause}\n${reason}` };
 }
 
 /** Returns the service of an instance. Any other part is its own scope. */
