@@ -37,6 +37,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { sqlProxy } from './sql-proxy.ts';
+import { tables } from './tables.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
 import { volumes } from './volumes.ts';
@@ -56,6 +57,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'sql-proxy': sqlProxy,
   handoff,
   size,
+  tables,
   ledger,
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,

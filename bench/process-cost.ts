@@ -9,9 +9,9 @@ export function cpuSeconds(pid: number): number {
   return secondsAt(pid, 14);
 }
 
-/** Returns the user and system time of this process's children that have exited. */
-export function childrenCpuSeconds(): number {
-  return secondsAt(process.pid, 16);
+/** Returns the user and system time of a process's children that have exited. */
+export function childrenCpuSeconds(pid: number = process.pid): number {
+  return secondsAt(pid, 16);
 }
 
 /** Adds a field of `stat`, numbered as in proc(5), to the next one. */

@@ -34,6 +34,8 @@ const TIMING = {
   /** Comparisons and repairs wait until the schema has not changed for a moment and the migrations have ended, up to a limit. */
   quiet: 500,
   migrations: 60_000,
+  /** During a comparison, the lineage is stored after this long for each table, because storing it takes longer with more of them. */
+  sharePerTable: 2,
 } as const;
 
 export interface ComparerDependencies extends SurveyDependencies, Omit<ComparisonDependencies, 'runIdOf'> {
@@ -58,6 +60,9 @@ export class Comparer {
   #working: Promise<void> | undefined;
   #polledAt = -Infinity;
   #publishedAt = -Infinity;
+  #shareAt = -Infinity;
+  /** The servers whose latest results may be only in memory. They agree once those are stored, or the next primary would lack them. */
+  #unshared: readonly string[] = [];
   #migratingSince: number | undefined;
   #problem: string | undefined;
 
@@ -103,6 +108,7 @@ export class Comparer {
       await survey.readPeers(state.record.repair?.server);
       this.#polledAt = clock();
       await this.#repairs.reconcile();
+      const before = state.record.unverified;
       const isComplete = survey.ready.length === others().length;
       state.record = withDueRun(this.#surveyed(), {
         request: state.lease.verify,
@@ -112,9 +118,18 @@ export class Comparer {
       });
       if (this.#work.isDue)
         this.#working ??= this.#work.run(signal).finally(() => (this.#working = undefined));
-      await survey.share();
+      await this.#share(before);
     }
     await this.#publish();
+  }
+
+  /** @param before the servers that were unverified at the last reconciliation */
+  async #share(before: readonly string[]): Promise<void> {
+    const { survey, record, clock } = this.#state;
+    const mayWait = this.#working !== undefined && isDeepStrictEqual(record.unverified, before);
+    if (mayWait && clock() < this.#shareAt) return void (this.#unshared = before);
+    await survey.share();
+    [this.#unshared, this.#shareAt] = [[], clock() + TIMING.sharePerTable * Object.keys(survey.marks).length];
   }
 
   get #isAtRest(): boolean {
@@ -181,7 +196,8 @@ export class Comparer {
     if (differences.length > 0) return { kind: 'differs', obstacle: `${id} differs from the primary` };
     const peer = survey.peer(id);
     if (!isCurrent || clock() - peer.seenAt > keeper.stretch(TIMING.fresh)) return { kind: 'pending' };
-    if (survey.unverified(id)?.length === 0) return { kind: 'agrees' };
+    if (survey.unverified(id)?.length === 0)
+      return { kind: this.#unshared.includes(id) ? 'pending' : 'agrees' };
     return peer.state === 'absent' || peer.marks === undefined
       ? { kind: 'absent' }
       : { kind: 'pending', obstacle: this.#pendingText(id) };

@@ -54,6 +54,8 @@ export class ComparisonWork {
   #listing: { readonly marks: Marks; readonly tables: readonly FiledTable[] } | undefined;
   #urgent: TableComparison | undefined;
   #urgentDone = 0;
+  /** The tables of a listing that were due when it was last searched, the next one last. A search for each table would be quadratic. */
+  #queue: { readonly listing: readonly FiledTable[]; readonly tables: FiledTable[] } | undefined;
   #stage: Stage | undefined;
   readonly #retryAt = new Map<string, number>();
   #busy = 0;
@@ -64,9 +66,15 @@ export class ComparisonWork {
   }
 
   get isDue(): boolean {
-    const { record, survey } = this.#state;
-    if (record.full !== undefined || this.#urgent !== undefined) return true;
-    return survey.ready.some((id) => this.#stale(id).length > 0 || this.#unverified(id).length > 0);
+    return this.#state.record.full !== undefined || this.#urgent !== undefined || this.#hasUrgent;
+  }
+
+  get #hasUrgent(): boolean {
+    const { survey } = this.#state;
+    if ((this.#queue?.tables.length ?? 0) > 0) return true;
+    return survey.ready.some(
+      (id) => this.#stale(id).length > 0 || Object.keys(survey.marks).some(this.#isUnverifiedOn(id)),
+    );
   }
 
   /** Runs until nothing is due, and never rejects. */
@@ -112,17 +120,18 @@ export class ComparisonWork {
   }
 
   /** A repair covers all tables. The first comparison of all tables covers those that are older than this release. */
-  #unverified(id: string): string[] {
+  #isUnverifiedOn(id: string): (file: string) => boolean {
     const { survey, record, lease } = this.#state;
     const own = record.differences.filter(({ server }) => server === id);
     // After a repair that was given up, finding more would only start it again.
-    if (own.some(({ isToRepair }) => isToRepair || record.problem !== undefined)) return [];
+    if (own.some(({ isToRepair }) => isToRepair || record.problem !== undefined)) return () => false;
     const mayWait = own.length > 0 || (lease.wanted === null && record.attemptedAt === undefined);
-    const theirs = survey.peer(id).marks ?? {};
-    const files = survey.unverified(id) ?? [];
-    return mayWait
-      ? files.filter((file) => survey.isNewChange(survey.marks[file] ?? '', theirs[file]))
-      : files;
+    const theirs = survey.peer(id).marks;
+    return (file) => {
+      const mark = survey.marks[file];
+      if (mark === undefined || theirs === undefined) return false;
+      return mayWait ? survey.isNewChange(mark, theirs[file]) : !survey.areAlike(mark, theirs[file]);
+    };
   }
 
   /** @returns whether there was something to do */
@@ -156,26 +165,28 @@ export class ComparisonWork {
   async #nextUrgent(): Promise<TableComparison | undefined> {
     const state = this.#state;
     const { survey } = state;
+    if (!this.#hasUrgent || (await state.isMigrating())) return undefined;
+    const listing = await this.#tables();
     const needs = survey.ready.map((id) => ({
       id,
-      files: new Set(this.#unverified(id)),
+      isUnverified: this.#isUnverifiedOn(id),
       stale: new Set(this.#stale(id).map(({ table }) => table)),
     }));
-    if (needs.every(({ files, stale }) => files.size + stale.size === 0) || (await state.isMigrating()))
-      return undefined;
-    const tables = await this.#tables();
-    this.#keepVanished(new Set(tables.map(nameOf)));
-    const due = tables.flatMap((table) => {
-      const servers = needs.filter(({ files, stale }) => files.has(table.file) || stale.has(nameOf(table)));
-      return servers.length === 0 ? [] : [{ table, servers }];
-    });
-    const next = due.find(({ table }) => this.#mayTry(table.file));
-    if (next === undefined) return undefined;
-    const { table, servers } = next;
-    const done = this.#urgentDone;
+    const serversFor = (table: FiledTable): typeof needs =>
+      needs.filter(({ isUnverified, stale }) => isUnverified(table.file) || stale.has(nameOf(table)));
+    const isDue = (table: FiledTable): boolean => serversFor(table).length > 0;
+    if (this.#queue?.listing !== listing || this.#queue.tables.length === 0) {
+      this.#keepVanished(new Set(listing.map(nameOf)));
+      this.#queue = { listing, tables: listing.filter(isDue).toReversed() };
+    }
+    const { tables } = this.#queue;
+    const next = tables.findLastIndex((one) => isDue(one) && this.#mayTry(one.file));
+    const [table] = tables.splice(Math.max(0, next));
+    if (next < 0 || table === undefined) return undefined;
+    const [servers, done] = [serversFor(table), this.#urgentDone];
     state.record = {
       ...state.record,
-      progress: { reason: 'schema-change', done, total: done + due.length, table: nameOf(table) },
+      progress: { reason: 'schema-change', done, total: done + 1 + tables.length, table: nameOf(table) },
     };
     const isStale = servers.some(({ stale }) => stale.has(nameOf(table)));
     const ids = servers.map(({ id }) => id);
@@ -202,8 +213,8 @@ export class ComparisonWork {
     const tables = state.record.full && (await this.#tables());
     const { full } = state.record;
     if (full === undefined || tables === undefined) return false;
-    const stage = this.#stageOf(`${full.request} ${state.record.attemptedAt}`, tables, full.after);
-    const done = tables.filter(({ file }) => file <= (full.after ?? '')).length;
+    const done = countUpTo(tables, full.after ?? '');
+    const stage = this.#stageOf(`${full.request} ${state.record.attemptedAt}`, tables[done]);
     const table = stage.table && { table: nameOf(stage.table), rows: stage.comparison?.rows ?? 0 };
     state.record = {
       ...state.record,
@@ -215,8 +226,7 @@ export class ComparisonWork {
     return left.length === 0 || this.#begin(stage, left, signal);
   }
 
-  #stageOf(run: string, tables: readonly FiledTable[], after = ''): Stage {
-    const table = tables.find(({ file }) => file > after);
+  #stageOf(run: string, table: FiledTable | undefined): Stage {
     const known = this.#stage;
     if (known?.run === run && known.table?.file === table?.file) return Object.assign(known, { table });
     return (this.#stage = { run, table, done: new Set(), since: this.#state.clock() });
@@ -332,6 +342,17 @@ export class ComparisonWork {
       failures.set(id, why);
     }
   }
+}
+
+/** Returns how many of the tables, which are ordered by their files, do not come after a file. */
+function countUpTo(tables: readonly FiledTable[], file: string): number {
+  let [low, high] = [0, tables.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if ((tables[middle]?.file ?? '') <= file) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 /**

@@ -1,6 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { areAlike, inherited, isNewChange, merged, pruned, unverifiedFiles, withEqual } from './lineage.ts';
+import {
+  areAlike,
+  equalEntries,
+  inherited,
+  isNewChange,
+  merged,
+  pruned,
+  unverifiedFiles,
+  type Lineage,
+} from './lineage.ts';
+
+function withEqual(lineage: Lineage, own: string, other: string): Lineage {
+  return { ...lineage, ...equalEntries(lineage, own, other) };
+}
 
 test('a table is unverified until it is compared or cloned, whatever it is renamed to', () => {
   assert.deepEqual(unverifiedFiles({}, { 'a/t': 'p' }, { 'a/t': 's' }), ['a/t']);

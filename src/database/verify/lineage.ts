@@ -30,9 +30,10 @@ export function unverifiedFiles(lineage: Lineage, own: Marks, other: Marks): str
   return Object.keys(own).filter((file) => !areAlike(lineage, own[file] ?? '', other[file]));
 }
 
-export function withEqual(lineage: Lineage, own: string, other: string): Lineage {
+/** Returns only the entries to add when two copies are found equal, because a copy of the lineage for each table would be quadratic. */
+export function equalEntries(lineage: Lineage, own: string, other: string): Lineage {
   const origin = originOf(lineage, own);
-  return { ...lineage, [own]: origin, [other]: origin };
+  return { [own]: origin, [other]: origin };
 }
 
 /** Returns the marks that another server has too, because one is a clone of the other. */

@@ -4,12 +4,12 @@ import { sleep } from '../../base/sleep.ts';
 import type { MemberState } from '../cluster/member.ts';
 import {
   areAlike,
+  equalEntries,
   isNewChange,
   merged,
   pruned,
   sharedMarks,
   unverifiedFiles,
-  withEqual,
   withKnown,
   type Lineage,
 } from './lineage.ts';
@@ -47,6 +47,7 @@ export class Survey {
   readonly #deps: SurveyDependencies;
   readonly #peers = new Map<string, Peer>();
   #fingerprint: string | undefined;
+  /** `note` changes this and the peers' marks in place, so the servers get copies. */
   #lineage: Lineage = {};
   /** The lineage that each server has stored. The primary's own is under the empty name. */
   readonly #stored = new Map<string, Lineage>();
@@ -118,9 +119,8 @@ export class Survey {
 
   /** Records the mark that a server's table had in a comparison, and the primary's if the two were equal. */
   note(id: string, file: string, mark: string, equalTo: string | undefined): void {
-    const peer = this.peer(id);
-    if (peer.marks !== undefined) this.#peers.set(id, { ...peer, marks: { ...peer.marks, [file]: mark } });
-    if (equalTo !== undefined) this.#lineage = withEqual(this.#lineage, equalTo, mark);
+    Object.assign(this.peer(id).marks ?? {}, { [file]: mark });
+    if (equalTo !== undefined) Object.assign(this.#lineage, equalEntries(this.#lineage, equalTo, mark));
   }
 
   /** Records that two copies differ and stay so, which keeps them from being compared over and over. */
@@ -140,9 +140,11 @@ export class Survey {
     const known = others()
       .map((id) => this.peer(id).marks)
       .filter((marks) => marks !== undefined);
-    const kept =
-      known.length < others().length ? lineage : pruned(lineage, [await own.marks.all(), ...known]);
-    if (this.#lineage === lineage) this.#lineage = kept;
+    if (known.length === others().length) {
+      const marks = (await this.isCurrent()) ? this.marks : await own.marks.all();
+      this.#lineage = pruned(this.#lineage, [marks, ...known]);
+    }
+    const kept = { ...this.#lineage };
     const store = async (id: string): Promise<void> => {
       await (id === '' ? own.ask : ask(id))({ ask: 'remember', lineage: kept });
       this.#stored.set(id, kept);
