@@ -55,18 +55,22 @@ async function costsWith(count: number, progress: (text: string) => void): Promi
     const cost = { cpu: cpuOf(app) - before, wall: (performance.now() - began) / 1_000 };
     costs.set(name, cost);
     progress(`${count} tables, ${name}: ${format(cost.cpu)} s of CPU in ${format(cost.wall)} s`);
-    if (name !== 'create') await untilSettled(app);
   };
   await command('up', '--detach');
   await untilSettled(app);
   await measure('create', () => write(app, ...Array.from({ length: count }, (_, n) => tableSql(n)).flat()));
   // It has to wait until the new tables are compared.
   await measure('first-switchover', () => command('database', 'switchover'));
-  await measure('compare', () => command('database', 'verify'));
-  await measure('switchover', () => command('database', 'switchover'));
-  await measure('base-backup', () => command('backup', 'now'));
-  await measure('rest', () => delay(REST_MS));
-  await measure('restore', () => command('restore', '--to', 'latest', '--yes'));
+  for (const [name, work] of Object.entries({
+    compare: () => command('database', 'verify'),
+    switchover: () => command('database', 'switchover'),
+    'base-backup': () => command('backup', 'now'),
+    rest: () => delay(REST_MS),
+    restore: () => command('restore', '--to', 'latest', '--yes'),
+  })) {
+    await untilSettled(app);
+    await measure(name, work);
+  }
   return costs;
 }
 

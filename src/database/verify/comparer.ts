@@ -94,9 +94,18 @@ export class Comparer {
         if (messageOf(error) !== this.#problem) log(`can't compare the servers: ${messageOf(error)}`, 'warn');
         this.#problem = messageOf(error);
       }
-      const isAwaited = keeper.lease?.wanted !== null;
-      await keeper.nextChange(keeper.relax(isAwaited ? TIMING.hurry : untilTick(TIMING.poll)), signal);
+      await this.#pause(signal);
     }
+  }
+
+  /** A switchover that waits for a long comparison gains nothing from a hurry before that has ended. */
+  async #pause(signal: AbortSignal): Promise<void> {
+    const { keeper } = this.#deps;
+    const isAwaited = keeper.lease?.wanted !== null;
+    const working = isAwaited ? this.#working : undefined;
+    const ms = isAwaited && working === undefined ? TIMING.hurry : untilTick(TIMING.poll);
+    const next = keeper.nextChange(keeper.relax(ms), signal);
+    await Promise.race([next, working ?? next]);
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
@@ -127,9 +136,10 @@ export class Comparer {
   async #share(before: readonly string[]): Promise<void> {
     const { survey, record, clock } = this.#state;
     const mayWait = this.#working !== undefined && isDeepStrictEqual(record.unverified, before);
-    if (mayWait && clock() < this.#shareAt) return void (this.#unshared = before);
+    if (mayWait && clock() < this.#shareAt) return;
     await survey.share();
-    [this.#unshared, this.#shareAt] = [[], clock() + TIMING.sharePerTable * Object.keys(survey.marks).length];
+    this.#unshared = record.unverified;
+    this.#shareAt = clock() + TIMING.sharePerTable * Object.keys(survey.marks).length;
   }
 
   get #isAtRest(): boolean {
@@ -151,7 +161,7 @@ export class Comparer {
     const unverified = others().filter((id) => {
       if (differences.some(({ server }) => server === id)) return false;
       const files = survey.unverified(id);
-      return files === undefined ? record.unverified.includes(id) : files.length > 0;
+      return files === undefined ? record.unverified.includes(id) : files.size > 0;
     });
     if (unverified.length + differences.length === 0) this.#migratingSince = undefined;
     return { ...record, differences, unverified };
@@ -196,7 +206,7 @@ export class Comparer {
     if (differences.length > 0) return { kind: 'differs', obstacle: `${id} differs from the primary` };
     const peer = survey.peer(id);
     if (!isCurrent || clock() - peer.seenAt > keeper.stretch(TIMING.fresh)) return { kind: 'pending' };
-    if (survey.unverified(id)?.length === 0)
+    if (survey.unverified(id)?.size === 0)
       return { kind: this.#unshared.includes(id) ? 'pending' : 'agrees' };
     return peer.state === 'absent' || peer.marks === undefined
       ? { kind: 'absent' }

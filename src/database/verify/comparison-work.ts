@@ -30,8 +30,10 @@ const TIMING = {
   /** A comparison of all tables goes on without a server that it has waited for so long. */
   patience: 60_000,
   longestPause: 10_000,
+  /** Steps follow each other without a pause for this long. Looking at the load costs more than a step in a small table. */
+  burst: 50,
 } as const;
-/** While the application keeps a connection busy, each step is followed by a pause of this many times its length. */
+/** While the application keeps a connection busy, each burst is followed by a pause of this many times its length. */
 const PAUSE_FACTOR = 7;
 /** The weight of the latest sample in the average number of busy connections. */
 const SMOOTHING = 0.25;
@@ -73,7 +75,7 @@ export class ComparisonWork {
     const { survey } = this.#state;
     if ((this.#queue?.tables.length ?? 0) > 0) return true;
     return survey.ready.some(
-      (id) => this.#stale(id).length > 0 || Object.keys(survey.marks).some(this.#isUnverifiedOn(id)),
+      (id) => this.#stale(id).length > 0 || survey.unverified(id)?.values().some(this.#isUnverifiedOn(id)),
     );
   }
 
@@ -83,7 +85,9 @@ export class ComparisonWork {
     while (this.isDue && !signal.aborted) {
       const began = state.clock();
       try {
-        const hasWorked = (await this.#urgentStep(signal)) || (await this.#fullStep(signal));
+        let hasWorked: boolean;
+        do hasWorked = (await this.#urgentStep(signal)) || (await this.#fullStep(signal));
+        while (hasWorked && this.isDue && !signal.aborted && state.clock() - began < TIMING.burst);
         await sleep(hasWorked ? await this.#pause(state.clock() - began) : TIMING.idle, signal);
       } catch (error) {
         if (!signal.aborted) this.#fail(state.survey.ready, `on the primary: ${messageOf(error)}`);
@@ -126,12 +130,9 @@ export class ComparisonWork {
     // After a repair that was given up, finding more would only start it again.
     if (own.some(({ isToRepair }) => isToRepair || record.problem !== undefined)) return () => false;
     const mayWait = own.length > 0 || (lease.wanted === null && record.attemptedAt === undefined);
-    const theirs = survey.peer(id).marks;
-    return (file) => {
-      const mark = survey.marks[file];
-      if (mark === undefined || theirs === undefined) return false;
-      return mayWait ? survey.isNewChange(mark, theirs[file]) : !survey.areAlike(mark, theirs[file]);
-    };
+    const [theirs, files] = [survey.peer(id).marks ?? {}, survey.unverified(id)];
+    return (file) =>
+      files?.has(file) === true && (!mayWait || survey.isNewChange(survey.marks[file] ?? '', theirs[file]));
   }
 
   /** @returns whether there was something to do */

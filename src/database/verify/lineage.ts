@@ -9,7 +9,7 @@ import type { Marks } from './table-marks.ts';
 export type Lineage = Readonly<Record<string, string>>;
 
 /** The copy is not known to equal another, and no schema change that Holdfast has witnessed is to blame. */
-const INHERITED = '';
+export const INHERITED = '';
 
 export function inherited(marks: Marks): Lineage {
   return Object.fromEntries(Object.values(marks).map((mark) => [mark, INHERITED]));

@@ -5,6 +5,7 @@ import type { MemberState } from '../cluster/member.ts';
 import {
   areAlike,
   equalEntries,
+  INHERITED,
   isNewChange,
   merged,
   pruned,
@@ -51,6 +52,8 @@ export class Survey {
   #lineage: Lineage = {};
   /** The lineage that each server has stored. The primary's own is under the empty name. */
   readonly #stored = new Map<string, Lineage>();
+  /** The results of `unverified`. `note` keeps them current, and any other change clears them. */
+  readonly #unverified = new Map<string, Set<string>>();
 
   constructor(deps: SurveyDependencies) {
     this.#deps = deps;
@@ -79,6 +82,7 @@ export class Survey {
     const hasChanged = !isDeepStrictEqual(marks, this.marks);
     if (hasChanged && this.#fingerprint !== undefined) this.changedAt = clock();
     [this.marks, this.#fingerprint, this.#lineage] = [marks, now, merged(this.#lineage, lineage)];
+    this.#unverified.clear();
     return hasChanged;
   }
 
@@ -87,6 +91,7 @@ export class Survey {
     const read = async (id: string): Promise<void> => {
       const seen = await this.#read(id, id === repairing).catch(() => ({ state: 'absent' }) as const);
       this.#peers.set(id, { ...this.peer(id), ...seen, seenAt: this.#deps.clock() });
+      if ('marks' in seen) this.#unverified.clear();
     };
     await Promise.all(this.#deps.others().map(read));
   }
@@ -104,9 +109,15 @@ export class Survey {
   }
 
   /** Returns the files of the tables that have yet to be compared with a server, or undefined if nothing is known of it. */
-  unverified(id: string): string[] | undefined {
+  unverified(id: string): ReadonlySet<string> | undefined {
     const { marks } = this.peer(id);
-    return marks && unverifiedFiles(this.#lineage, this.marks, marks);
+    return (
+      marks &&
+      this.#unverified.getOrInsertComputed(
+        id,
+        () => new Set(unverifiedFiles(this.#lineage, this.marks, marks)),
+      )
+    );
   }
 
   areAlike(own: string, other: string | undefined): boolean {
@@ -121,12 +132,17 @@ export class Survey {
   note(id: string, file: string, mark: string, equalTo: string | undefined): void {
     Object.assign(this.peer(id).marks ?? {}, { [file]: mark });
     if (equalTo !== undefined) Object.assign(this.#lineage, equalEntries(this.#lineage, equalTo, mark));
+    const own = this.marks[file];
+    for (const [server, files] of this.#unverified)
+      if (own === undefined || this.areAlike(own, this.peer(server).marks?.[file])) files.delete(file);
+      else files.add(file);
   }
 
   /** Records that two copies differ and stay so, which keeps them from being compared over and over. */
   noteUnequal(id: string, file: string, mark: string | undefined, own: string): void {
     if (mark !== undefined) this.note(id, file, mark, undefined);
-    this.#lineage = withKnown(this.#lineage, [own, mark ?? own]);
+    for (const one of [own, mark ?? own])
+      Object.assign(this.#lineage, { [one]: this.#lineage[one] ?? INHERITED });
   }
 
   /** Has each server store the lineage, unless it has that already. A failure is retried at the next call. */
@@ -135,6 +151,7 @@ export class Survey {
     // A clone needs no comparison, but its server has to learn that its tables are the primary's.
     const cloned = this.ready.flatMap((id) => sharedMarks(this.marks, this.peer(id).marks ?? {}));
     const lineage = (this.#lineage = withKnown(this.#lineage, cloned));
+    this.#unverified.clear();
     const due = ['', ...this.ready].filter((id) => !isDeepStrictEqual(this.#stored.get(id), lineage));
     if (due.length === 0) return;
     const known = others()
