@@ -11,7 +11,7 @@ import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';
 
 const TABLES = 300;
 const FACTOR = 10;
-const REST_MS = 20_000;
+const REST_MS = 10_000;
 const COMMAND_TIMEOUT_MS = 1_800_000;
 
 const FILE = `name: shop
