@@ -21,21 +21,26 @@ export interface PollOptions {
  */
 export async function pollUntil<T>(
   attempt: () => Promise<T | false | undefined> | T | false | undefined,
-  { interval, timeout, progress, signal }: PollOptions,
+  { interval, timeout, progress = () => undefined, signal }: PollOptions,
 ): Promise<T | undefined> {
-  const start = (): [deadline: AbortSignal | undefined, limit: AbortSignal] => {
-    const end = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
-    return [end, AbortSignal.any([end, signal].filter((one) => one !== undefined))];
-  };
-  let [[deadline, limit], reached] = [start(), progress?.()];
+  let [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), progress()];
   while (true) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
-    const now = progress?.() ?? reached;
-    if (now !== reached) [[deadline, limit], reached] = [start(), now];
-    // AbortSignal.any holds its sources weakly, so reading the deadline also keeps its timer from being collected.
-    if (deadline?.aborted === true) return undefined;
+    const now = progress() ?? reached;
+    if (now !== reached) [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), now];
+    if (isLate()) return undefined;
     await sleep(interval, limit);
     if (signal?.aborted === true) return undefined;
   }
+}
+
+function deadlineAfter(
+  timeout?: number,
+  signal?: AbortSignal,
+): { isLate: () => boolean; limit: AbortSignal } {
+  const deadline = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
+  const limit = AbortSignal.any([deadline, signal].filter((one) => one !== undefined));
+  // AbortSignal.any holds its sources weakly, so reading the deadline also keeps its timer from being collected.
+  return { isLate: () => deadline?.aborted === true, limit };
 }

@@ -85,9 +85,7 @@ export class ComparisonWork {
     while (this.isDue && !signal.aborted) {
       const began = state.clock();
       try {
-        let hasWorked: boolean;
-        do hasWorked = (await this.#urgentStep(signal)) || (await this.#fullStep(signal));
-        while (hasWorked && this.isDue && !signal.aborted && state.clock() - began < TIMING.burst);
+        const hasWorked = await this.#burst(began + TIMING.burst, signal);
         await sleep(hasWorked ? await this.#pause(state.clock() - began) : TIMING.idle, signal);
       } catch (error) {
         if (!signal.aborted) this.#fail(state.survey.ready, `on the primary: ${messageOf(error)}`);
@@ -96,6 +94,13 @@ export class ComparisonWork {
     }
     this.#urgentDone = 0;
     state.record = { ...state.record, progress: undefined };
+  }
+
+  /** @returns whether the last step had something to do */
+  async #burst(until: number, signal: AbortSignal): Promise<boolean> {
+    while ((await this.#urgentStep(signal)) || (await this.#fullStep(signal)))
+      if (!this.isDue || signal.aborted || this.#state.clock() >= until) return true;
+    return false;
   }
 
   /** Leaves most of the time to a busy application, and half of it while a switchover waits. */
@@ -214,7 +219,7 @@ export class ComparisonWork {
     const tables = state.record.full && (await this.#tables());
     const { full } = state.record;
     if (full === undefined || tables === undefined) return false;
-    const done = countUpTo(tables, full.after ?? '');
+    const done = countUpTo(tables, full.after);
     const stage = this.#stageOf(`${full.request} ${state.record.attemptedAt}`, tables[done]);
     const table = stage.table && { table: nameOf(stage.table), rows: stage.comparison?.rows ?? 0 };
     state.record = {
@@ -346,7 +351,7 @@ export class ComparisonWork {
 }
 
 /** Returns how many of the tables, which are ordered by their files, do not come after a file. */
-function countUpTo(tables: readonly FiledTable[], file: string): number {
+function countUpTo(tables: readonly FiledTable[], file = ''): number {
   let [low, high] = [0, tables.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
