@@ -38,6 +38,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { sqlProxy } from './sql-proxy.ts';
+import { tables } from './tables.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
 import { volumes } from './volumes.ts';
@@ -57,6 +58,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'sql-proxy': sqlProxy,
   handoff,
   size,
+  tables,
   ledger,
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,

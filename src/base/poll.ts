@@ -6,6 +6,8 @@ export interface PollOptions {
   readonly interval: number;
   /** After this many ms one last attempt is made. An attempt in progress is not cancelled. */
   readonly timeout?: number;
+  /** The timeout starts again whenever this returns a new value other than undefined, which makes it a limit on silence. */
+  readonly progress?: (() => unknown) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -19,16 +21,26 @@ export interface PollOptions {
  */
 export async function pollUntil<T>(
   attempt: () => Promise<T | false | undefined> | T | false | undefined,
-  { interval, timeout, signal }: PollOptions,
+  { interval, timeout, progress = () => undefined, signal }: PollOptions,
 ): Promise<T | undefined> {
-  const deadline = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
-  const limit = AbortSignal.any([deadline, signal].filter((one) => one !== undefined));
+  let [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), progress()];
   while (true) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
-    // AbortSignal.any holds its sources weakly, so reading the deadline also keeps its timer from being collected.
-    if (deadline?.aborted === true) return undefined;
+    const now = progress() ?? reached;
+    if (now !== reached) [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), now];
+    if (isLate()) return undefined;
     await sleep(interval, limit);
     if (signal?.aborted === true) return undefined;
   }
+}
+
+function deadlineAfter(
+  timeout?: number,
+  signal?: AbortSignal,
+): { isLate: () => boolean; limit: AbortSignal } {
+  const deadline = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
+  const limit = AbortSignal.any([deadline, signal].filter((one) => one !== undefined));
+  // AbortSignal.any holds its sources weakly, so reading the deadline also keeps its timer from being collected.
+  return { isLate: () => deadline?.aborted === true, limit };
 }

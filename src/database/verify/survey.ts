@@ -4,12 +4,13 @@ import { sleep } from '../../base/sleep.ts';
 import type { MemberState } from '../cluster/member.ts';
 import {
   areAlike,
+  equalEntries,
+  INHERITED,
   isNewChange,
   merged,
   pruned,
   sharedMarks,
   unverifiedFiles,
-  withEqual,
   withKnown,
   type Lineage,
 } from './lineage.ts';
@@ -47,9 +48,12 @@ export class Survey {
   readonly #deps: SurveyDependencies;
   readonly #peers = new Map<string, Peer>();
   #fingerprint: string | undefined;
+  /** `note` changes this and the peers' marks in place, so the servers get copies. */
   #lineage: Lineage = {};
   /** The lineage that each server has stored. The primary's own is under the empty name. */
   readonly #stored = new Map<string, Lineage>();
+  /** The results of `unverified`. `note` keeps them current, and any other change clears them. */
+  readonly #unverified = new Map<string, Set<string>>();
 
   constructor(deps: SurveyDependencies) {
     this.#deps = deps;
@@ -78,6 +82,7 @@ export class Survey {
     const hasChanged = !isDeepStrictEqual(marks, this.marks);
     if (hasChanged && this.#fingerprint !== undefined) this.changedAt = clock();
     [this.marks, this.#fingerprint, this.#lineage] = [marks, now, merged(this.#lineage, lineage)];
+    this.#unverified.clear();
     return hasChanged;
   }
 
@@ -86,6 +91,7 @@ export class Survey {
     const read = async (id: string): Promise<void> => {
       const seen = await this.#read(id, id === repairing).catch(() => ({ state: 'absent' }) as const);
       this.#peers.set(id, { ...this.peer(id), ...seen, seenAt: this.#deps.clock() });
+      if ('marks' in seen) this.#unverified.clear();
     };
     await Promise.all(this.#deps.others().map(read));
   }
@@ -103,9 +109,15 @@ export class Survey {
   }
 
   /** Returns the files of the tables that have yet to be compared with a server, or undefined if nothing is known of it. */
-  unverified(id: string): string[] | undefined {
+  unverified(id: string): ReadonlySet<string> | undefined {
     const { marks } = this.peer(id);
-    return marks && unverifiedFiles(this.#lineage, this.marks, marks);
+    return (
+      marks &&
+      this.#unverified.getOrInsertComputed(
+        id,
+        () => new Set(unverifiedFiles(this.#lineage, this.marks, marks)),
+      )
+    );
   }
 
   areAlike(own: string, other: string | undefined): boolean {
@@ -118,15 +130,19 @@ export class Survey {
 
   /** Records the mark that a server's table had in a comparison, and the primary's if the two were equal. */
   note(id: string, file: string, mark: string, equalTo: string | undefined): void {
-    const peer = this.peer(id);
-    if (peer.marks !== undefined) this.#peers.set(id, { ...peer, marks: { ...peer.marks, [file]: mark } });
-    if (equalTo !== undefined) this.#lineage = withEqual(this.#lineage, equalTo, mark);
+    Object.assign(this.peer(id).marks ?? {}, { [file]: mark });
+    if (equalTo !== undefined) Object.assign(this.#lineage, equalEntries(this.#lineage, equalTo, mark));
+    const own = this.marks[file];
+    for (const [server, files] of this.#unverified)
+      if (own === undefined || this.areAlike(own, this.peer(server).marks?.[file])) files.delete(file);
+      else files.add(file);
   }
 
   /** Records that two copies differ and stay so, which keeps them from being compared over and over. */
   noteUnequal(id: string, file: string, mark: string | undefined, own: string): void {
     if (mark !== undefined) this.note(id, file, mark, undefined);
-    this.#lineage = withKnown(this.#lineage, [own, mark ?? own]);
+    for (const one of [own, mark ?? own])
+      Object.assign(this.#lineage, { [one]: this.#lineage[one] ?? INHERITED });
   }
 
   /** Has each server store the lineage, unless it has that already. A failure is retried at the next call. */
@@ -135,14 +151,17 @@ export class Survey {
     // A clone needs no comparison, but its server has to learn that its tables are the primary's.
     const cloned = this.ready.flatMap((id) => sharedMarks(this.marks, this.peer(id).marks ?? {}));
     const lineage = (this.#lineage = withKnown(this.#lineage, cloned));
+    this.#unverified.clear();
     const due = ['', ...this.ready].filter((id) => !isDeepStrictEqual(this.#stored.get(id), lineage));
     if (due.length === 0) return;
     const known = others()
       .map((id) => this.peer(id).marks)
       .filter((marks) => marks !== undefined);
-    const kept =
-      known.length < others().length ? lineage : pruned(lineage, [await own.marks.all(), ...known]);
-    if (this.#lineage === lineage) this.#lineage = kept;
+    if (known.length === others().length) {
+      const marks = (await this.isCurrent()) ? this.marks : await own.marks.all();
+      this.#lineage = pruned(this.#lineage, [marks, ...known]);
+    }
+    const kept = { ...this.#lineage };
     const store = async (id: string): Promise<void> => {
       await (id === '' ? own.ask : ask(id))({ ask: 'remember', lineage: kept });
       this.#stored.set(id, kept);
