@@ -4,11 +4,15 @@
  */
 
 import { createConnection, type Connection } from 'mysql2/promise';
+import { defined } from '../base/defined.ts';
+import type { LimitUse } from '../base/limit-use.ts';
+import { skipCausalReads } from './causal-reads.ts';
 import { connectionOptions } from './connection-url.ts';
 import { errorNumber } from './server-error.ts';
+import { timedQuery } from './timed-query.ts';
 
 export type DatabaseProbeResult =
-  | { readonly answers: true }
+  | { readonly answers: true; readonly connections?: LimitUse }
   /**
    * `refused` means that the server rejected the user, password or database. `isFull` means that it has no connections
    * left.
@@ -18,15 +22,19 @@ export type DatabaseProbeResult =
 /** The error numbers for access denied and for an unknown database. */
 const refusals = new Set([1045, 1044, 1049, 1698]);
 const TOO_MANY_CONNECTIONS = 1040;
+const CONNECTION_USE = `SELECT VARIABLE_VALUE - 1 AS used, @@max_connections AS most
+  FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'THREADS_CONNECTED'`;
 
 /**
  * Probes once, for at most `timeoutMs`. An aborted probe counts as no response.
+ * @param countsConnections whether to count the connections of the others too, which only works with MariaDB
  * @throws UserError only for an invalid URL
  */
 export async function probeDatabase(
   url: string,
   timeoutMs: number,
   signal: AbortSignal,
+  { countsConnections = false } = {},
 ): Promise<DatabaseProbeResult> {
   const options = connectionOptions(url);
   const ended = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
@@ -46,15 +54,28 @@ export async function probeDatabase(
     connection = await createConnection({ ...options, connectTimeout: timeoutMs });
     // A SELECT would wait for the other Galera servers (see causal-reads.ts).
     if (!ended.aborted) await connection.query('SET @probe = 1');
+    const connections = countsConnections ? await connectionUse(connection, timeoutMs / 4) : undefined;
+    if (countsConnections && connections === undefined) return { answers: true };
     // Close gracefully, because the server logs a warning for each aborted connection.
     await connection.end();
-    return { answers: true };
+    return { answers: true, ...defined({ connections }) };
   };
   try {
     return await Promise.race([ask().catch(failedProbe), stopped]);
   } finally {
     ended.removeEventListener('abort', onAbort);
     connection?.destroy();
+  }
+}
+
+/** Status variables may wait for a lock. That is no failure of the probe, so it yields undefined. */
+async function connectionUse(connection: Connection, timeout: number): Promise<LimitUse | undefined> {
+  try {
+    await skipCausalReads(connection, timeout);
+    const [row] = await timedQuery(connection, { sql: CONNECTION_USE, timeout });
+    return { used: Number(row?.['used']), most: Number(row?.['most']) };
+  } catch {
+    return undefined;
   }
 }
 

@@ -8,6 +8,7 @@ import { createConnection } from 'mysql2/promise';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
+import { shareInUse, type LimitUse } from '../../base/limit-use.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { skipCausalReads } from '../causal-reads.ts';
@@ -60,6 +61,9 @@ const POLL = 20;
 const BROKEN_ROUTINE_ERRORS = new Set<number | undefined>([1304, 1305]);
 /** A member's reconcile loop queries its server all the time, so a new connection is tried only this often, in ms. */
 const MEMBER_PROBE_INTERVAL = 5_000;
+/** The interval between counts of the connections, and that after a failed one, which may still occupy a thread, in ms. */
+const COUNT_INTERVAL = 2_500;
+const FAILED_COUNT_INTERVAL = 60_000;
 
 export class ServerSupervisor {
   readonly #deps: ServerSupervisorDependencies;
@@ -74,6 +78,7 @@ export class ServerSupervisor {
   #tables: string | undefined;
   #live: LiveSettings | undefined;
   #probedAt = -Infinity;
+  #counted: { readonly connections?: LimitUse | undefined; readonly until: number } = { until: -Infinity };
   /** The file's dynamic settings that were last tried on the running server. */
   settings: DatabaseSettings | undefined;
   /** The MariaDB version at the most recent start attempt. */
@@ -159,6 +164,7 @@ export class ServerSupervisor {
     await this.#deps.beforeStart?.();
     await process.start(command);
     this.#given = desired;
+    this.#counted = { until: -Infinity };
     [this.#tables, this.#live, this.settings] = [undefined, undefined, undefined];
     this.#watch?.reset();
     this.#watch ??= this.#startProbing();
@@ -180,7 +186,8 @@ export class ServerSupervisor {
     if (isFirst) await process.noteReady(clock());
     const desired = readDesired();
     // The settings go first, because a change of the accounts may replace the password in the URL.
-    const problem = await this.#followSettings(url, desired);
+    const problem =
+      (await this.#followSettings(url, desired)) ?? connectionWarning(this.#counted.connections);
     return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url, desired)) };
   }
 
@@ -190,7 +197,19 @@ export class ServerSupervisor {
     const isWell = isDeepStrictEqual(this.#watch?.state, { state: 'ready' });
     if (isMember && isWell && clock() - this.#probedAt < MEMBER_PROBE_INTERVAL) return { answers: true };
     this.#probedAt = clock();
-    return probeDatabase(url, PROBE_TIMEOUT, signal);
+    return clock() < this.#counted.until
+      ? probeDatabase(url, PROBE_TIMEOUT, signal)
+      : this.#probeAndCount(url, signal);
+  }
+
+  async #probeAndCount(url: string, signal: AbortSignal): Promise<DatabaseProbeResult> {
+    const answer = await probeDatabase(url, PROBE_TIMEOUT, signal, { countsConnections: true });
+    if (answer.answers) {
+      const { connections } = answer;
+      const interval = connections === undefined ? FAILED_COUNT_INTERVAL : COUNT_INTERVAL;
+      this.#counted = { connections, until: this.#deps.clock() + interval };
+    }
+    return answer;
   }
 
   /** Applies the dynamic settings that have changed, and returns what is wrong. */
@@ -239,16 +258,21 @@ export class ServerSupervisor {
   }
 }
 
+const FEWER_CONNECTIONS = 'reduce the connection pool of each service, or raise it in database.settings';
+const IS_FULL = `it has reached max_connections, so new clients get error 1040: ${FEWER_CONNECTIONS}`;
+
+function connectionWarning(connections: LimitUse | undefined): string | undefined {
+  const share = connections && shareInUse(connections);
+  if (share === 'all') return IS_FULL;
+  return share && `${share} max_connections (${connections?.most}) are in use: ${FEWER_CONNECTIONS}`;
+}
+
 /** @param isFirst the server has not responded since it started */
 function stateOfFailedProbe(answer: DatabaseProbeResult & { answers: false }, isFirst: boolean): ServerState {
   // A starting server is expected not to listen yet.
   if (isFirst && !answer.refused) return { state: 'unready' };
   // The server still serves its existing connections.
-  if (answer.isFull)
-    return {
-      state: 'ready',
-      problem: 'it has reached max_connections: reduce the connection pool of each service',
-    };
+  if (answer.isFull) return { state: 'ready', problem: IS_FULL };
   return { state: 'unready', problem: `MariaDB does not respond: ${answer.reason}` };
 }
 
