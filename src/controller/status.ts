@@ -26,6 +26,7 @@ import { jobStatuses } from './jobs.ts';
 import type { PhaseInput } from './phase.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
+import { withRouterReport } from './router-status.ts';
 import { siteRole } from './site/role.ts';
 import { servingOf } from '../release/serving.ts';
 import { canaryStatus } from './canary/status.ts';
@@ -47,7 +48,7 @@ export function statusOf(input: StatusInput): Status {
     .map((wait) => ({ ...wait, reason: withRestoreAdvice(wait.reason, observed) }));
   const { active } = desired;
   const names = new Set([...(active?.app.services ?? []), ...app.services].map((s) => s.name));
-  return {
+  const status = {
     name: app.name,
     url: observed.router.url ?? null,
     state: stateOf(input),
@@ -64,6 +65,7 @@ export function statusOf(input: StatusInput): Status {
     ...redundancyWarnings(observed),
     ...defined({ silentNodes: observed.redundancy?.silentNodes }),
   };
+  return withRouterReport(status, observed.router.report);
 }
 
 /** Copies the fields that each component's schema names from its observation. */

@@ -7,6 +7,7 @@ import type { BackupStatus } from '../backup/report.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
 import type { ParticipantState } from '../routing/handoff/participant-client.ts';
+import type { RouterReport } from '../routing/router/router-report.ts';
 import type { Member } from '../protocol/handoff-table.ts';
 import type { LoadSample } from '../scaling/load.ts';
 import type { JobObservation } from './job-status.ts';
@@ -269,6 +270,8 @@ export interface RouterObservation {
   readonly earlierRequests?: Readonly<Record<string, number>>;
   readonly url?: string;
   readonly problem?: string;
+  /** Machine only. On Kubernetes, the client asks the routers. */
+  readonly report?: RouterReport;
   /** Whether the secret holds a different certificate from the one that the router serves. */
   readonly hasNewCertificate?: boolean;
   /** Machine only: the next host for which an ACME order is due, unless one is running. */

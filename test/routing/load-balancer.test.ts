@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, test } from 'node:test';
-import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
+import { CLOSE_ON_SHUTDOWN_LINE, SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
 import { freePort } from '../support/free-port.ts';
 import type { ConfigChange, Layout } from '../support/haproxy.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
@@ -129,7 +129,7 @@ test('under many connections each is closed after its response, so that idle one
   assert.equal(await connectionOf(crowded), 'close');
 });
 
-test('a crowded router leaves the header that a WebSocket handshake needs', async () => {
+test('a router that is crowded or shutting down leaves the header that a WebSocket handshake needs', async () => {
   const instance = resources.use(createServer().listen(0, HOST));
   await once(instance, 'listening');
   instance.on('request', (_, response) => response.end());
@@ -141,8 +141,11 @@ test('a crowded router leaves the header that a WebSocket handshake needs', asyn
   const { port } = instance.address() as AddressInfo;
   const servers = [{ name: 'web-1', id: 1, host: HOST, port, state: 'ready' } as const];
   const router = await running({ backends: [{ service: 'web', readyPath: '/ready', servers }] }, (config) =>
-    config.replace(/fe_conn gt \d+/, 'fe_conn gt 0'),
+    config
+      .replace(/fe_conn gt \d+/, 'fe_conn gt 0')
+      .replace('  option idle-close', `${CLOSE_ON_SHUTDOWN_LINE}\n$&`),
   );
+  await router.runtime.tell(SHUTDOWN_COMMAND);
   const headers = {
     connection: 'Upgrade',
     upgrade: 'websocket',

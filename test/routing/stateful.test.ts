@@ -150,26 +150,6 @@ test('a sticky user stays when the table moves, a new one follows it, and so doe
   assert.equal((await askAs(port, 'alice')).body, 'login-2');
 });
 
-test('a crowded stick table drops visitors who never returned, and is reported when it is nearly full of users', async () => {
-  const servers = await instances(1);
-  const router = await TestRouter.create();
-  resources.defer(() => router.close());
-  router.change = (config) => config.replace(/ size \d+k expire /, ' size 10 expire ');
-  await router.writeFiles(layout(servers), 'first', [table(['login-1'])]);
-  await router.start('first');
-  const visitTwice = async (users: readonly string[]): Promise<void> => {
-    for (const user of [...users, ...users]) await askAs(router.port, user);
-  };
-  await visitTwice(['alice', 'bob']);
-  for (const visitor of USERS.slice(0, 30)) {
-    await askAs(router.port, visitor);
-    assert.equal(await router.router.makeRoom(), undefined);
-  }
-  for (const user of ['alice', 'bob']) assert.equal(await router.router.pinOf('login', user), 'login-1');
-  await visitTwice(USERS.slice(0, 7));
-  assert.match((await router.router.makeRoom()) ?? '', /login: 9 of 10/);
-});
-
 test('a dead owner means 503 with Retry-After for its users only, until they are freed', async () => {
   const servers = await instances(2);
   const owners = table(['login-1', 'login-2']);

@@ -22,12 +22,14 @@ import type { InstalledBackup } from '../backup/backup-access.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { readApp } from './app-access.ts';
 import { ClusterControl, PACE } from './app-control.ts';
-import { listPods } from './app-pods.ts';
+import { listPods, readyPods } from './app-pods.ts';
 import { warnOfOtherVersions } from './cluster-versions.ts';
 import { connectCluster, findClusterApp, type Cluster, type ClusterApp } from './connection.ts';
 import { hasController } from './doctor/cluster-checks.ts';
 import { appPods, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
 import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
+import { routerReports } from './router-reports.ts';
+import { withRouterReport } from '../../controller/router-status.ts';
 import { withoutController } from './without-controller.ts';
 import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
@@ -84,10 +86,18 @@ export class KubernetesClient implements AppClient {
     const { client, ref } = app;
     await (this.#versionCheck ??= warnOfOtherVersions(app, this.#target));
     const status = await this.status();
-    if (!(await hasController(client))) return withoutController(status, await listPods(client, ref));
+    const noticed = readyPods(client, ref, 'router').then(
+      (pods) => routerReports(client, pods),
+      () => undefined,
+    );
+    if (!(await hasController(client)))
+      return withRouterReport(withoutController(status, await listPods(client, ref)), await noticed);
     const database = await withAgentReports(status.database, client, ref.namespace);
     const isStale = status.state === 'ready' && database.state !== status.database.state;
-    return { ...status, database, state: isStale ? 'changing' : status.state };
+    return withRouterReport(
+      { ...status, database, state: isStale ? 'changing' : status.state },
+      await noticed,
+    );
   }
 
   async record(event: RestoreEvent): Promise<void> {

@@ -4,6 +4,7 @@ import { hostAndPort } from '../../base/host-and-port.ts';
 import { COMPONENT_NAMES } from '../../platform/components.ts';
 import { describeResult, newResults } from '../../platform/job-results.ts';
 import type { InstanceObservation, Observation } from '../../platform/observation.ts';
+import { reportChanges } from '../../routing/router/router-report.ts';
 
 export interface ControllerEvent {
   /** The time in ms since the epoch. */
@@ -53,6 +54,9 @@ export function changesBetween(before: Observation | undefined, after: Observati
     ...parts,
     ...(isNew ? [state('database', 'state', `the primary is ${primary}`)] : []),
     ...instances,
+    ...reportChanges(before?.router.report, after.router.report).map(({ part, text, isProblem }) =>
+      state(part, isProblem ? 'problem' : 'state', text),
+    ),
     ...jobs,
   ];
 }

@@ -36,7 +36,15 @@ const held: HaproxyFacts = { backends: {}, released: new Set() };
 
 /** Returns an HAProxy in which these pods' servers are all down. */
 function down(...pods: readonly Endpoint[]): HaproxyFacts {
-  const about = { up: false, admin: 'ready', currentSessions: 0, allSessions: 0 } as const;
+  const about = {
+    up: false,
+    admin: 'ready',
+    currentSessions: 0,
+    allSessions: 0,
+    successes: 0,
+    weight: 1,
+    configuredWeight: 1,
+  } as const;
   const servers = pods.map(({ name, uid, host, port }) => {
     return { name, id: serverId(uid), address: host, port, ...about };
   });

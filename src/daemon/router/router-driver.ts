@@ -10,6 +10,8 @@ import { RouterFiles } from '../../routing/router/router-files.ts';
 import { hasStickySessions } from '../../routing/router/config/router-spec.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import { SharedStickTables } from '../../routing/router/runtime/shared-stick-tables.ts';
+import { TrafficGuard } from '../../routing/router/runtime/traffic-guard.ts';
+import { NOTHING_NOTICED, reportChanges } from '../../routing/router/router-report.ts';
 import { failuresAfter, restartDelay } from '../../base/backoff.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Log } from '../../base/log.ts';
@@ -66,7 +68,9 @@ export interface RouterDriverDependencies {
 export class RouterDriver {
   readonly haproxy: HaproxyRouter;
   readonly pins: SharedStickTables;
+  report = NOTHING_NOTICED;
   readonly #deps: RouterDriverDependencies;
+  readonly #guard: TrafficGuard;
   readonly #process: HaproxyProcess;
   readonly #changes: RouterChanges;
   readonly #fleet: RouterStepExecutor;
@@ -93,6 +97,7 @@ export class RouterDriver {
     this.#deps = deps;
     this.haproxy = new HaproxyRouter(socket);
     this.pins = new SharedStickTables(socket);
+    this.#guard = new TrafficGuard(socket);
     const files = new RouterFiles(folder);
     const { haproxy, pins } = this;
     this.#changes = new RouterChanges({
@@ -204,12 +209,19 @@ export class RouterDriver {
     this.#logCollisions(refusedInstances(view, running.backends));
     await this.#fleet.renewCertificates(view, signal);
     this.#complete ||= (await this.#isSynced(signal)) && !this.#waitsForOwners(view, running);
+    if (this.#complete) await this.#guardTraffic(running, signal);
     if (!this.#complete || awaitsOwners(view, running)) return FAST_INTERVAL_MS;
-    if (hasStickySessions(view.structure)) await this.haproxy.makeRoom(signal);
     await this.#strays.sweep({ known: knownIds(view), freed: view.freed }, performance.now(), signal);
     return view.isUnsettled || downWithRequests(running).length > 0
       ? UNSETTLED_INTERVAL_MS
       : IDLE_INTERVAL_MS;
+  }
+
+  async #guardTraffic(running: RunningRouter, signal: AbortSignal): Promise<void> {
+    const before = this.report;
+    this.report = await this.#guard.look(running, signal);
+    for (const { part, text, isProblem } of reportChanges(before, this.report))
+      this.#deps.log(`${part}: ${text}`, isProblem ? 'warn' : 'info');
   }
 
   /** Another router may already know an owner that this one has not seen yet. */

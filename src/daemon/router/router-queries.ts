@@ -21,18 +21,20 @@ export interface RouterQueryDependencies {
   readonly view: () => RouterView | undefined;
   readonly isReady: () => boolean;
   readonly token: () => Promise<string>;
+  readonly report: RouterQueries['report'];
   readonly releaseUsers: (service: string, name: string) => Promise<void>;
 }
 
 type QuerySources = Pick<RouterQueryDependencies, 'haproxy' | 'view'>;
 
 export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
-  const { haproxy, pins, token, releaseUsers } = parts;
+  const { haproxy, pins, token, report, releaseUsers } = parts;
   return {
     get isReady() {
       return parts.isReady();
     },
     token,
+    report,
     async state(): Promise<RouterState> {
       const asked = [haproxy.observe(), pins.peers(), pins.lesson()] as const;
       const [observed, { peers }, lesson] = await Promise.all(asked);

@@ -54,6 +54,9 @@ function server(
     admin,
     currentSessions: 0,
     allSessions: 0,
+    successes: 0,
+    weight: 1,
+    configuredWeight: 1,
   };
 }
 

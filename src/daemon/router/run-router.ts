@@ -52,7 +52,15 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const { haproxy, pins } = driver;
   const isReady = (): boolean => driver.isComplete && !interrupted.aborted;
   const releaseUsers = (service: string, name: string): Promise<void> => driver.releaseUsers(service, name);
-  const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, releaseUsers });
+  const asked = routerQueries({
+    haproxy,
+    pins,
+    view: () => source.view(),
+    isReady,
+    token,
+    report: () => driver.report,
+    releaseUsers,
+  });
   const runtime = new RuntimeSocket(runtimeSocket(settings));
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
   const api = stateApi(asked, traffic, () => routerMetrics(runtimeSocket(settings)));

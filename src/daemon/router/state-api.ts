@@ -1,11 +1,12 @@
 /**
  * A router's state API, which the kubelet's probes, other routers, drain sidecars and the controller use. Everything
- * except the probes and the metrics needs the application's internal token.
+ * except the probes, the metrics and the report needs the application's internal token.
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
 import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
 import type { Traffic } from '../../platform/history/traffic-recorder.ts';
+import type { RouterReport } from '../../routing/router/router-report.ts';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
@@ -17,6 +18,7 @@ import {
 export interface RouterQueries {
   readonly isReady: boolean;
   readonly token: () => Promise<string>;
+  readonly report: () => RouterReport;
   state(): Promise<RouterState>;
   versions(): Promise<VersionCounters>;
   instance(service: string, name: string): Promise<RoutedInstanceState>;
@@ -36,6 +38,7 @@ export function stateApi(
   api.get('/live', (c) => c.text('live\n'));
   api.get('/ready', (c) => (router.isReady ? c.text('ready\n') : c.text('not ready\n', 503)));
   api.get('/metrics', async (c) => c.body(await metrics(), 200, { 'content-type': METRICS_CONTENT_TYPE }));
+  api.get('/report', (c) => c.json(router.report()));
   api.use(async (c, next) => {
     if (isSameSecret(c.req.header(TOKEN_HEADER) ?? '', await router.token())) return next();
     return c.json({ error: `the header ${TOKEN_HEADER} is missing or wrong` }, 401);

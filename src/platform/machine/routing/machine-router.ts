@@ -5,6 +5,7 @@ import { OperationError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { TrafficGuard } from '../../../routing/router/runtime/traffic-guard.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../../routing/router/router-files.ts';
@@ -51,6 +52,7 @@ export interface MachineRouterDependencies {
 export class MachineRouter {
   readonly #deps: MachineRouterDependencies;
   readonly #haproxy: HaproxyRouter;
+  readonly #guard: TrafficGuard;
   readonly #files: RouterFiles;
   readonly #changes: RouterChanges;
   readonly #certificates: MachineCertificates;
@@ -61,7 +63,9 @@ export class MachineRouter {
     this.#deps = deps;
     this.#certificates = new MachineCertificates(deps.state);
     this.#files = new RouterFiles(deps.state.routing);
-    this.#haproxy = new HaproxyRouter(new RuntimeSocket(routerSocket(deps.state)));
+    const socket = new RuntimeSocket(routerSocket(deps.state));
+    this.#haproxy = new HaproxyRouter(socket);
+    this.#guard = new TrafficGuard(socket);
     this.#changes = new RouterChanges({
       files: this.#files,
       haproxy: this.#haproxy,
@@ -154,9 +158,10 @@ export class MachineRouter {
     this.#certificates.acme.retry();
   }
 
-  /** Aborts a running ACME order. HAProxy keeps running. */
+  /** Aborts a running ACME order. HAProxy keeps running, so it gets its ejected instances back. */
   async close(): Promise<void> {
     await this.#certificates.acme.close();
+    await this.#guard.release(() => this.#haproxy.observe()).catch(() => undefined);
   }
 
   async route(
@@ -273,11 +278,11 @@ export class MachineRouter {
       }
       const backends = await this.#backends(found, instances);
       const earlierRequests = await this.#earlierRequests(found, instances);
-      const problem = await this.#haproxy.makeRoom();
       return {
         state: 'ready',
         backends,
-        ...defined({ structure: found.generation, problem, earlierRequests }),
+        report: await this.#guard.look(found),
+        ...defined({ structure: found.generation, earlierRequests }),
       };
     } catch (error) {
       if (!(error instanceof RouterUnreachable)) throw error;

@@ -11,13 +11,20 @@ import { plain } from '../../../protocol/assigned-cookie.ts';
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */
 export const STICK_KEY_VARIABLE = 'txn.pin';
 
-/** The stick-table column for the flag, which is 0 after a session's first request, 1 when it has ended, and otherwise 2. */
+/**
+ * The stick-table column for the flag, which is 1 when the session has ended. A visitor, who has made only one request,
+ * has the time of that request there, in seconds since the epoch. Every other user has 0.
+ */
 export const STORES_ENDED_FLAG = 'store gpt0';
 
 /** The variable that holds the flag value to store with the response, if any. */
 const ENDED_FLAG_VARIABLE = 'txn.ended';
+/** The variable that holds the flag as the request found it. */
+const FOUND_FLAG_VARIABLE = 'txn.flag';
+/** The variable that holds the stick-table key of the cookie that the service sets for a new user. */
+export const GIVEN_KEY_VARIABLE = 'txn.given';
 /** The condition that the response starts a sticky session. */
-export const STARTS_SESSION = `{ var(${ENDED_FLAG_VARIABLE}) -m int 0 }`;
+export const STARTS_SESSION = `{ var(${ENDED_FLAG_VARIABLE}) -m int gt 1 }`;
 const ENDS_SESSION = `{ var(${ENDED_FLAG_VARIABLE}) -m int 1 }`;
 
 /** A response header that is only meant for the router. */
@@ -25,7 +32,7 @@ const HEADER = 'Holdfast-Session';
 
 /** Returns the condition that the user's stick-table entry is flagged as ended. */
 export function hasEnded(service: string): string {
-  return `var(${STICK_KEY_VARIABLE}),table_gpt0(${service}) eq 1`;
+  return `var(${STICK_KEY_VARIABLE}),table_gpt0(${service}),set-var(${FOUND_FLAG_VARIABLE}) -m int eq 1`;
 }
 
 /**
@@ -34,22 +41,34 @@ export function hasEnded(service: string): string {
  */
 export function endedFlagLines(service: string, key: UserKey, isNew: string): string[] {
   const orDeletes = key.kind === 'cookie' ? ` || { ${deletesCookie(key.name)} }` : '';
-  const entry = `var(${STICK_KEY_VARIABLE})`;
-  const hasReturned = `{ ${entry},table_gpt0(${service}) eq 0 } { ${entry},in_table(${service}) }`;
+  // The entry is read again with the response, because the session may have ended during the request.
+  const hasReturned = `{ var(${FOUND_FLAG_VARIABLE}) -m int gt 1 } { var(${STICK_KEY_VARIABLE}),table_gpt0(${service}) gt 1 }`;
   return [
-    `  http-request set-var(${ENDED_FLAG_VARIABLE}) int(0) if ${isNew}`,
-    // The entry is read with the response, because the session may have ended during the request.
-    `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(2) if !${STARTS_SESSION} ${hasReturned} !{ stopping }`,
+    `  http-request set-var(${ENDED_FLAG_VARIABLE}) date if ${isNew}`,
+    `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(0) if ${hasReturned} !${STARTS_SESSION} !{ stopping }`,
     `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(1) if { res.fhdr(${HEADER}) -i ended }${orDeletes}`,
     `  http-response del-header ${HEADER} if ${ENDS_SESSION}`,
+    ...(key.kind === 'cookie' ? GIVEN_KEY_LINES : []),
     `  http-response track-sc0 var(${STICK_KEY_VARIABLE}) table ${service} if { var(${ENDED_FLAG_VARIABLE}) -m found }`,
     // This does nothing without a tracked entry.
     `  http-response sc-set-gpt0(0) var(${ENDED_FLAG_VARIABLE})`,
   ];
 }
 
-/** The filter for the entries of ended sessions, and of visitors who have not returned. */
-export const DISPENSABLE_ENTRIES = 'data.gpt0 lt 2';
+const IS_REPLACED = `{ var(${GIVEN_KEY_VARIABLE}) -m found } !{ var(${GIVEN_KEY_VARIABLE}),strcmp(${STICK_KEY_VARIABLE}) eq 0 }`;
+/** If the service replaces a new user's cookie, only the new value has an entry, so that one gets the flag. */
+const GIVEN_KEY_LINES = [
+  `  http-response set-var(${ENDED_FLAG_VARIABLE}) date if ${IS_REPLACED}`,
+  `  http-response set-var(${STICK_KEY_VARIABLE}) var(${GIVEN_KEY_VARIABLE}) if ${IS_REPLACED}`,
+];
+
+/**
+ * Returns the filter for the entries of ended sessions, and of the visitors who came until then.
+ * @param until in ms since the epoch
+ */
+export function dispensableEntries(until: number): string {
+  return `data.gpt0 gt 0 data.gpt0 le ${Math.floor(until / 1_000)}`;
+}
 
 /** Returns whether a line of `show table` is an entry whose session has not ended. */
 export function isLiveEntry(entry: string): boolean {

@@ -12,6 +12,7 @@
 import {
   STARTS_SESSION,
   deletesCookie,
+  GIVEN_KEY_VARIABLE,
   hasEnded,
   endedFlagLines,
   STICK_KEY_VARIABLE,
@@ -192,7 +193,7 @@ function statefulLines(service: string, stateful: StatefulSpec, spec: RouterSpec
         ...lastLines(service, spec),
         ...ownerLines(service, key),
       ]
-    : [...named, ...stickTableLines(service, stateful, key, spec)];
+    : [...newCookieLines(userKey), ...named, ...stickTableLines(service, stateful, key, spec)];
 }
 
 /**
@@ -230,8 +231,6 @@ function stickTableLines(service: string, stateful: StatefulSpec, key: string, s
   return [
     `  ${table} srvkey name ${STORES_ENDED_FLAG} peers ${PEERS}`,
     `  stick match var(${STICK_KEY_VARIABLE}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
-    // HAProxy follows the first matching rule for a table.
-    ...(stateful.key.kind === 'cookie' ? newCookieLines(stateful.key.name) : []),
     `  stick store-response var(${STICK_KEY_VARIABLE}) if ${STARTS_SESSION}`,
     `  http-request set-var(${STICK_KEY_VARIABLE}) ${key},${DIGEST}`,
     `  acl is_new var(${STICK_KEY_VARIABLE}),table_server_id(${service}) -m int ${noPin}`,
@@ -246,11 +245,16 @@ function stickTableLines(service: string, stateful: StatefulSpec, key: string, s
 
 /**
  * A service that sets the cookie itself, for example at login, holds the matching session. The new key is therefore
- * stuck to that instance.
+ * stuck to that instance. These lines come first, because HAProxy follows the first matching rule for a table, and so
+ * that they do not see a cookie that the router assigns.
  */
-function newCookieLines(cookie: string): string[] {
-  const sets = `{ res.cook(${cookie}) -m found } !{ ${deletesCookie(cookie)} }`;
-  return keysSetBy(cookie).map((key) => `  stick store-response '${key},${DIGEST}' if ${sets}`);
+function newCookieLines(userKey: StatefulSpec['key']): string[] {
+  if (userKey.kind !== 'cookie') return [];
+  const sets = `{ res.cook(${userKey.name}) -m found } !{ ${deletesCookie(userKey.name)} }`;
+  return keysSetBy(userKey.name).flatMap((key) => [
+    `  stick store-response '${key},${DIGEST}' if ${sets}`,
+    `  http-response set-var(${GIVEN_KEY_VARIABLE}) '${key},${DIGEST}' if ${STARTS_SESSION} !{ var(${GIVEN_KEY_VARIABLE}) -m found } ${sets}`,
+  ]);
 }
 
 const FOLLOWS_MAP = '{ var(txn.follows) -m found }';

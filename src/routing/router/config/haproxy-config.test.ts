@@ -104,10 +104,10 @@ test('only a user without an entry, or with an ended one, gets a new sticky sess
     login.filter((line) => line.startsWith('acl is_new ')),
     [
       'acl is_new var(txn.pin),table_server_id(login) -m int 0',
-      'acl is_new var(txn.pin),table_gpt0(login) eq 1',
+      'acl is_new var(txn.pin),table_gpt0(login),set-var(txn.flag) -m int eq 1',
     ],
   );
-  assert.ok(login.includes('stick store-response var(txn.pin) if { var(txn.ended) -m int 0 }'));
+  assert.ok(login.includes('stick store-response var(txn.pin) if { var(txn.ended) -m int gt 1 }'));
 });
 
 test('a response ends a sticky session with a header or by deleting the key cookie', () => {
@@ -143,7 +143,8 @@ test('only services with sticky sessions need the sync script', () => {
 test('a router with peers drains its clients at shutdown, by command or from its configuration', () => {
   const self = { name: 'router-a', host: '10.0.0.1', port: 1_024 };
   const fleet = { self, others: [] };
-  const leave = 'http-after-response set-header Connection close unless { srv_is_up(holdfast_end/stays) }';
+  const leave =
+    'http-after-response set-header Connection close unless { srv_is_up(holdfast_end/stays) } || { status 101 }';
   assert.ok(section(haproxyConfig({ ...spec, fleet }), 'frontend holdfast_in').includes(leave));
   assert.ok(
     !section(haproxyConfig(spec), 'frontend holdfast_in').includes(leave),

@@ -18,8 +18,8 @@ export const SHUTDOWN_COMMAND = `set server ${SHUTDOWN_BACKEND}/${FLAG_SERVER} s
 /** The condition that this worker is stopping because another has replaced it. */
 export const HAS_SUCCESSOR = `{ stopping } ${NOT_SHUTTING_DOWN}`;
 
-/** A frontend rule. An HTTP/2 client does not see it, and is only notified when the worker stops. */
-export const CLOSE_ON_SHUTDOWN_LINE = `  http-after-response set-header Connection close unless ${NOT_SHUTTING_DOWN}`;
+/** A frontend rule. An HTTP/2 client does not see it, and is only notified when the worker stops. A WebSocket needs its own header. */
+export const CLOSE_ON_SHUTDOWN_LINE = `  http-after-response set-header Connection close unless ${NOT_SHUTTING_DOWN} || { status 101 }`;
 
 /** @param ends whether the router is shutting down, so that a worker that starts during the shutdown knows it too */
 export function shutdownSection(ends: boolean): string[] {

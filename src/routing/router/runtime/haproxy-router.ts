@@ -8,10 +8,7 @@ import { connectedTo } from '../../../base/process-sockets.ts';
 import { readProcFile } from '../../../base/process-usage.ts';
 import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
 import { isRouteMapFile, NO_ROUTE_BACKEND, REDIRECT_BACKEND } from '../config/route-map.ts';
-import { DISPENSABLE_ENTRIES } from '../config/ended-sessions.ts';
-import { isCrowded } from './crowded-tables.ts';
 import { SessionCounts } from './session-counts.ts';
-import { stickTableWarning } from './stick-table-warning.ts';
 import { address, token } from '../../../base/haproxy/syntax.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 import { SHUTDOWN_BACKEND, SHUTDOWN_COMMAND } from '../config/router-shutdown.ts';
@@ -26,7 +23,6 @@ import {
   mapValue,
   stickyServer,
   type ObservedServer,
-  sessionTables,
 } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
@@ -69,8 +65,6 @@ const FRONTENDS = 'show stat -1 1 -1';
 
 export class HaproxyRouter {
   readonly #socket: RuntimeSocket;
-  /** The fewest entries that each stick table has had since its visitors were dropped. */
-  readonly #left = new Map<string, number>();
   readonly #counts = new SessionCounts(() => performance.now());
   readonly #publisher: TablePublisher;
 
@@ -204,20 +198,6 @@ export class HaproxyRouter {
    */
   async pinsSurviveReload(signal?: AbortSignal): Promise<boolean> {
     return isPeerSyncDone(await this.#socket.ask('show peers', signal));
-  }
-
-  /** Drops the visitors of crowded stick tables, and returns a warning if one is nearly full even so. */
-  async makeRoom(signal?: AbortSignal): Promise<string | undefined> {
-    let reply = await this.#socket.ask('show table', signal);
-    const crowded = sessionTables(reply).filter((table) => isCrowded(table, this.#left.get(table.name)));
-    for (const { name } of crowded)
-      await this.#socket.ask(`clear table ${name} ${DISPENSABLE_ENTRIES}`, signal);
-    if (crowded.length > 0) reply = await this.#socket.ask('show table', signal);
-    for (const { name, used } of sessionTables(reply)) {
-      const wasScanned = crowded.some((table) => table.name === name);
-      this.#left.set(name, wasScanned ? used : Math.min(used, this.#left.get(name) ?? 0));
-    }
-    return stickTableWarning(reply);
   }
 
   /** Returns the instance that a user's sticky session points to. */

@@ -1,17 +1,31 @@
 /** Reads the metrics of a running HAProxy. */
 import { dirname } from 'node:path';
 import { errorCode, OperationError } from '../../../base/errors.ts';
+import { defineMetrics, exposition } from '../../../base/metrics/exposition.ts';
 import { readMetrics } from '../../../base/metrics/read-metrics.ts';
 import { EXPORTER_PATH, exporterSocket } from '../config/exporter.ts';
 import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { LATENCY_BOUNDS, total } from '../../../base/latency-buckets.ts';
+import { connectionUse } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 
 const LATENCY = 'holdfast_response_seconds';
+const samples = defineMetrics({
+  haproxy_process_current_connections: 'Current number of connections on this worker process',
+  haproxy_process_max_connections: 'Hard limit on the number of per-process connections',
+});
 
 export async function routerMetrics(runtimeSocket: string): Promise<string> {
-  const exported = await exporterMetrics(dirname(runtimeSocket));
-  const histograms = latencyHistograms(await new RuntimeSocket(runtimeSocket).ask(LATENCY_COMMAND));
+  const reply = await new RuntimeSocket(runtimeSocket).ask(`show info; ${LATENCY_COMMAND}`);
+  const { used, most } = connectionUse(reply);
+  // A full HAProxy accepts no connection to its exporter either.
+  const exported =
+    used >= most
+      ? await exposition(
+          samples({ haproxy_process_current_connections: used, haproxy_process_max_connections: most }),
+        )
+      : await exporterMetrics(dirname(runtimeSocket));
+  const histograms = latencyHistograms(reply);
   const lines = Object.entries(histograms).flatMap(([key, counts]) => {
     const [service, version] = key.split(':');
     const labels = `service="${service}",version="${version}"`;
@@ -30,7 +44,7 @@ export async function routerMetrics(runtimeSocket: string): Promise<string> {
 function exporterMetrics(folder: string): Promise<string> {
   return readMetrics({ socketPath: exporterSocket(folder), path: EXPORTER_PATH }).catch((cause: unknown) => {
     if (errorCode(cause) !== 'ENOENT') throw cause;
-    throw new OperationError('HAProxy has not started, or was built without its Prometheus exporter', {
+    throw new OperationError('HAProxy was built without its Prometheus exporter', {
       cause,
     });
   });

@@ -42,6 +42,9 @@ test('servers are parsed with their state and requests, and so are backends with
     admin: 'ready',
     currentSessions: 3,
     allSessions: 170,
+    successes: 0,
+    weight: 0,
+    configuredWeight: 0,
   });
 });
 

@@ -2,6 +2,8 @@
  * Parses the replies of HAProxy's runtime API. The formats are in chapters 9.1 (CSV) and 9.3 of the management guide.
  * Columns are found by name, so later versions may add more.
  */
+import { total } from '../../../base/latency-buckets.ts';
+import type { LimitUse } from '../../../base/limit-use.ts';
 import { EXPORTER_FRONTEND } from '../config/exporter.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { isLiveEntry } from '../config/ended-sessions.ts';
@@ -22,6 +24,11 @@ export interface ObservedServer {
   readonly currentSessions: number;
   /** The number of requests since this router started. */
   readonly allSessions: number;
+  /** The number of those that got a response with a status below 500. */
+  readonly successes: number;
+  /** Its weight now, and the one that it was configured or added with. */
+  readonly weight: number;
+  readonly configuredWeight: number;
 }
 
 type Row = Readonly<Record<string, string>>;
@@ -33,11 +40,17 @@ type Row = Readonly<Record<string, string>>;
 const MAINTENANCE_BITS = 0x01 | 0x02 | 0x20 | 0x40;
 const DRAIN_BITS = 0x08 | 0x10;
 const STOPPED = '0';
+const SUCCESS_COLUMNS = ['hrsp_1xx', 'hrsp_2xx', 'hrsp_3xx', 'hrsp_4xx'];
 
 /** Returns a field of `show info`. */
 export function infoField(reply: string, field: string): string | undefined {
   const line = reply.split('\n').find((line) => line.startsWith(`${field}: `));
   return line?.slice(field.length + 2);
+}
+
+/** Returns the worker's client connections and their limit, from `show info`. */
+export function connectionUse(reply: string): LimitUse {
+  return { used: Number(infoField(reply, 'CurrConns')), most: Number(infoField(reply, 'Maxconn')) };
 }
 
 /**
@@ -47,7 +60,7 @@ export function infoField(reply: string, field: string): string | undefined {
 export function observedServers(states: string, statistics: string): ReadonlyMap<string, ObservedServer[]> {
   const servers = new Map<string, ObservedServer[]>();
   const sessions = new Map<string, Row>();
-  for (const row of table(statistics, ',', ['pxname', 'svname', 'scur', 'stot'])) {
+  for (const row of table(statistics, ',', ['pxname', 'svname', 'scur', 'stot', ...SUCCESS_COLUMNS])) {
     if (column(row, 'svname') === 'BACKEND') servers.set(column(row, 'pxname'), []);
     else sessions.set(`${column(row, 'pxname')}/${column(row, 'svname')}`, row);
   }
@@ -72,6 +85,9 @@ function observedServer(row: Row, counted: Row): ObservedServer {
     admin: maintenance ? 'maint' : drains ? 'drain' : 'ready',
     currentSessions: Number(column(counted, 'scur')),
     allSessions: Number(column(counted, 'stot')),
+    successes: total(SUCCESS_COLUMNS.map((name) => Number(column(counted, name)))),
+    weight: Number(column(row, 'srv_uweight')),
+    configuredWeight: Number(column(row, 'srv_iweight')),
   };
 }
 
@@ -187,14 +203,14 @@ export function clientConnections(statistics: string): ClientConnections {
     .split('\n')
     .filter((row) => !row.startsWith(`${EXPORTER_FRONTEND},`));
   const columns = head.split(',');
-  const total = (column: string): number => {
+  const sumOf = (column: string): number => {
     const at = columns.indexOf(column);
     return rows.reduce((sum, row) => sum + (Number(row.split(',')[at]) || 0), 0);
   };
   return {
-    http2: total('h2_open_connections'),
-    http2Requests: total('h2_backend_open_streams'),
-    made: total('conn_tot'),
+    http2: sumOf('h2_open_connections'),
+    http2Requests: sumOf('h2_backend_open_streams'),
+    made: sumOf('conn_tot'),
   };
 }
 

@@ -1,0 +1,19 @@
+/** Adds what a router has noticed to a status, on both platforms. It changes no state, so no release waits for it. Pure. */
+import { defined } from '../base/defined.ts';
+import type { Status } from '../platform/status.ts';
+import { NOTHING_NOTICED } from '../routing/router/router-report.ts';
+
+export function withRouterReport<Reported extends Status>(
+  status: Reported,
+  { warnings, failing } = NOTHING_NOTICED,
+): Reported {
+  const problem = [status.router.problem, ...warnings].filter(Boolean).join('; ') || undefined;
+  const services = status.services.map((service) => ({
+    ...service,
+    instances: service.instances.map((instance) => ({
+      ...instance,
+      ...defined({ problem: instance.state === 'ready' ? failing[instance.id] : undefined }),
+    })),
+  }));
+  return { ...status, services, router: { ...status.router, ...defined({ problem }) } };
+}
