@@ -24,6 +24,7 @@ export const lostNode: Bench = {
     await using loss = await NodeLoss.start(OWN_CLUSTER);
     const rounds: Round[] = [];
     while (rounds.length < ROUNDS) {
+      await untilFailoverIsFast(loss);
       await loss.untilWhole();
       const role = ROLES[rounds.length % ROLES.length] ?? '';
       const candidates = [...(await loss.roles())].filter(([, has]) => has.includes(role));
@@ -47,6 +48,14 @@ export const lostNode: Bench = {
     ];
   },
 };
+
+/** Failovers within five minutes double the timeout, which would make the rounds depend on each other. */
+function untilFailoverIsFast({ app, cli }: NodeLoss): Promise<void> {
+  return app.until('a failover would be fast', 3 * READY_WITHIN, async () => {
+    const { stdout } = await cli.run('database', 'status', '--json');
+    return Number(/"failoverSeconds":\s*(\d+)/.exec(stdout)?.[1]) <= 5;
+  });
+}
 
 interface Round {
   /** In seconds, for each way in. */

@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart d67ac64d34ae1ebc.
+# Written by scripts/controller-manifests.ts from the chart e632fe3bf0158e28.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -148,11 +148,11 @@ rules:
   - apiGroups: ['']
     resources: [persistentvolumeclaims]
     verbs: [create]
-  # The controller restarts database members in order, the primary last.
+  # The controller restarts database members in order, the primary last, and replaces the pods of a silent node.
   - apiGroups: ['']
     resources: [pods]
     verbs: [delete]
-  # A migrator on an unreachable node is marked as failed, so that its Job can continue.
+  # On an unreachable node, pods are marked as not ready, and a migrator as failed so that its Job can continue.
   - apiGroups: ['']
     resources: [pods/status]
     verbs: [patch]
@@ -292,6 +292,8 @@ spec:
               value: '131072'
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NODE_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
           ports:
@@ -332,3 +334,12 @@ spec:
               app.kubernetes.io/name: holdfast
               app.kubernetes.io/instance: holdfast
           matchLabelKeys: [pod-template-hash]
+      tolerations:
+        - effect: NoExecute
+          key: node.kubernetes.io/not-ready
+          operator: Exists
+          tolerationSeconds: 5
+        - effect: NoExecute
+          key: node.kubernetes.io/unreachable
+          operator: Exists
+          tolerationSeconds: 5
