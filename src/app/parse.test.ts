@@ -107,6 +107,7 @@ logs: { size: 1M }
       idle: 3_600_000,
       drain: 500,
       warmup: 0,
+      nodeTimeout: 10_000,
       handoff: false,
     },
     instances: { min: 20, max: 20 },
@@ -118,6 +119,7 @@ logs: { size: 1M }
     idle: 900_000,
     drain: 600_000,
     warmup: 0,
+    nodeTimeout: 10_000,
     handoff: false,
   });
   assert.deepEqual(

@@ -91,7 +91,7 @@ describe("a lost node, with Kubernetes' stock timing", () => {
 
   it("without handoff, gives only the node's own users a new session", async (t) => {
     await loss.app.apply(({ services }) => {
-      Object.assign(services.login.stateful, { handoff: false, drain: '1s' });
+      Object.assign(services.login.stateful, { handoff: false, drain: '1s', nodeTimeout: '12s' });
     });
     await loss.app.quiet();
     const node = await loss.nodeOf('login');
