@@ -125,14 +125,16 @@ test('after that upgrade, a migration command does not run again and no service 
     old.folder,
     `${objects}/resolved-app.ts`,
   );
+  const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'src/app/parse.ts');
   for (const spec of SPECS.slice(2)) {
-    const app = appFromData(spec);
+    const [oldApp, app] = [parser.appFromData(spec), appFromData(spec)];
     const command = commands.migrationCommand(app) ?? assert.fail('no command');
-    assert.equal(commands.commandSetOf(app, command), commandSetOf(app, command));
-    const first = earlier.prepared(app, USER_OBJECTS).objects.map(({ manifest }) => manifest);
-    const [before, after] = [earlier, current].map(({ prepared }) =>
-      prepared(app, asDeployed(first)).objects.filter(({ phase }) => phase === 'services'),
-    );
+    assert.equal(commands.commandSetOf(app, command), commandSetOf(oldApp, command));
+    const first = earlier.prepared(oldApp, USER_OBJECTS).objects.map(({ manifest }) => manifest);
+    const [before, after] = [
+      earlier.prepared(oldApp, asDeployed(first)),
+      current.prepared(app, asDeployed(first)),
+    ].map(({ objects }) => objects.filter(({ phase }) => phase === 'services'));
     const live = before?.map((object) => hashing.withHashAnnotation(object).manifest) ?? [];
     assert.ok(live.length > 0);
     assert.deepEqual(
