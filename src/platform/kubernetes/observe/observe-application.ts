@@ -72,7 +72,7 @@ import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { podProblem } from './pod-problem.ts';
+import { componentState, type ComponentInput } from './component-state.ts';
 import { refusalOf } from './pod-refusal.ts';
 import { sideBySide, sideOf } from '../../../release/serving.ts';
 
@@ -135,6 +135,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     ...input,
     deployment: deployments.router,
     pods,
+    silent,
     instances,
   });
   const serving = servingRouters(pods, silent);
@@ -154,7 +155,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     database,
     redundancy: observeRedundancy({ database, deployments, pods, nodes }),
     ...defined({
-      ledger: ledgerObservation(input, pods),
+      ledger: ledgerObservation(input, pods, silent),
       load,
       volumeProblem: changeProblems(input.desired.app, storageIn(view, input))[0],
       jobs: observeJobs(active.app, view, input, { pods, silent, now }),
@@ -216,9 +217,14 @@ function releasedPart(
 function ledgerObservation(
   { view, namespace, name, active }: ApplicationInput,
   pods: readonly Pod[],
+  silent: ReadonlySet<string>,
 ): Observation['ledger'] {
   const ref = { namespace, name: namesOf(name).ledger };
-  return observeLedger(active.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
+  return observeLedger(
+    active.app,
+    { deployment: view.get('Deployment', ref), pods, silent },
+    view.get('ConfigMap', ref),
+  );
 }
 
 /** Returns the token of each service with handoff. */
@@ -351,11 +357,9 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
     : observed;
 }
 
-/** @param pods all pods of the application */
 function observeLedger(
   { name, ledger }: App,
-  deployment: Deployment | undefined,
-  pods: readonly Pod[],
+  component: ComponentInput,
   checkpoints: ConfigMap | undefined,
 ): LedgerObservation | undefined {
   if (ledger === undefined) return undefined;
@@ -363,8 +367,5 @@ function observeLedger(
   // The standby stays ready when the leader halts, so the Deployment does not show a halt.
   const halt = checkpoints?.metadata.annotations?.[ANNOTATIONS.ledgerHalt];
   if (halt !== undefined) return { state: 'failed', address, problem: halt };
-  if ((deployment?.status?.availableReplicas ?? 0) > 0) return { state: 'ready', address };
-  const own = pods.filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === 'ledger');
-  const problem = own.map((pod) => podProblem(pod, new Set())?.text).find((text) => text !== undefined);
-  return { state: 'starting', address, ...defined({ problem }) };
+  return { ...componentState('ledger', component), address };
 }

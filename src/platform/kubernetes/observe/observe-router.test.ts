@@ -18,7 +18,14 @@ function seen(over: Partial<RouterObservationInput> = {}): ReturnType<typeof obs
     tables: { login: TABLE },
     lastEpochs: { login: 1 },
   };
-  return observeRouter({ ...usual, deployment: undefined, pods: [], instances: [], ...over });
+  return observeRouter({
+    ...usual,
+    deployment: undefined,
+    pods: [],
+    silent: new Set(),
+    instances: [],
+    ...over,
+  });
 }
 
 function deployment(availableReplicas: number): NonNullable<RouterObservationInput['deployment']> {

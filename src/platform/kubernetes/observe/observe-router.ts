@@ -9,23 +9,20 @@ import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { BackendObservation, InstanceObservation, RouterObservation } from '../../observation.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { publicUrl } from '../objects/router-ingress.ts';
-import { time, type Deployment, type Pod } from './kinds.ts';
-import { podProblem } from './pod-problem.ts';
+import { componentState, type ComponentInput } from './component-state.ts';
+import { time } from './kinds.ts';
 
-export interface RouterObservationInput {
+export interface RouterObservationInput extends ComponentInput {
   readonly namespace: string;
   readonly active: ClusterResolvedApp;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
-  readonly deployment: Deployment | undefined;
-  /** All pods of the application. */
-  readonly pods: readonly Pod[];
   readonly instances: readonly InstanceObservation[];
 }
 
 export function observeRouter(input: RouterObservationInput): RouterObservation {
-  const { namespace, active, deployment, pods } = input;
+  const { namespace, active, deployment } = input;
   const backends = listeningServices(active.app).map(({ name, stateful }) => {
     const epoch = stateful === undefined ? undefined : epochOf(name, input);
     return [name, { servers: serversOf(name, input), ...defined({ epoch }) }] as const;
@@ -35,11 +32,9 @@ export function observeRouter(input: RouterObservationInput): RouterObservation 
     since: time(deployment?.metadata.creationTimestamp) ?? 0,
     backends: Object.fromEntries(backends),
   };
-  if ((deployment?.status?.availableReplicas ?? 0) > 0)
-    return { ...about, state: 'ready', structure: active.structure };
-  const own = pods.filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === 'router');
-  const problem = own.map((pod) => podProblem(pod, new Set())?.text).find((text) => text !== undefined);
-  return { ...about, state: deployment === undefined ? 'absent' : 'starting', ...defined({ problem }) };
+  const found = componentState('router', input);
+  if (found.state === 'ready') return { ...about, ...found, structure: active.structure };
+  return { ...about, ...found, ...(deployment === undefined && { state: 'absent' }) };
 }
 
 /**
