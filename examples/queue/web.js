@@ -3,12 +3,13 @@ import { randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Queue } from 'bullmq';
+import { Redis } from 'ioredis';
 import { createPool } from 'mysql2/promise';
 
 const { DATABASE_URL, REDIS_URL, HOST, PORT } = process.env;
 const database = createPool(DATABASE_URL);
 const queue = new Queue('texts', {
-  connection: { url: REDIS_URL },
+  connection: new Redis(REDIS_URL),
   // A job that fails during a database failover is tried again.
   defaultJobOptions: { attempts: 100, backoff: 1_000, removeOnComplete: true },
 });

@@ -1,5 +1,6 @@
 // Counts the words of queued texts. A job may run twice, so storing its result is idempotent.
 import { Worker } from 'bullmq';
+import { Redis } from 'ioredis';
 import { createPool } from 'mysql2/promise';
 
 const database = createPool(process.env.DATABASE_URL);
@@ -8,6 +9,8 @@ async function count({ data: { id, text } }) {
   await database.execute('REPLACE INTO texts VALUES (?, ?)', [id, text.match(/\S+/g)?.length ?? 0]);
 }
 
-const worker = new Worker('texts', count, { connection: { url: process.env.REDIS_URL } });
+// A worker must wait for Redis however long that takes.
+const connection = new Redis(process.env.REDIS_URL, { maxRetriesPerRequest: null });
+const worker = new Worker('texts', count, { connection });
 worker.on('error', (error) => console.error(error.message));
 process.once('SIGTERM', () => void worker.close().then(() => process.exit(0)));
