@@ -20,6 +20,7 @@ export default defineConfig({
     'typescript/switch-exhaustiveness-check': 'error',
     'typescript/no-unsafe-type-assertion': 'off',
     'typescript/consistent-return': 'off',
+    // These reject `void` in an arrow function that returns nothing, Hono's chained routes and `process`, and Zod's `NEVER`.
     'typescript/no-meaningless-void-operator': 'off',
     'typescript/no-unsafe-class-instance-assignment': 'off',
     'typescript/no-unsafe-never': 'off',

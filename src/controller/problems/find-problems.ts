@@ -75,7 +75,7 @@ function withStall({ name, problem: stall }: AppStatus, found: readonly Symptom[
 }
 
 function ofNode(name: string): Symptom[] {
-  return problem('node', `node ${name}`, 'it does not answer', { severity: 'warning', command: 'doctor' });
+  return problem('node', `node ${name}`, 'it does not answer', { severity: 'warning', command: 'status' });
 }
 
 const EFFECTS = {

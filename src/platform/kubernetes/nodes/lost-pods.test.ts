@@ -6,7 +6,11 @@ import type { Pod } from '../observe/kinds.ts';
 import { lostPodSteps } from './lost-pods.ts';
 
 const app = {
-  services: [{ name: 'web' }, { name: 'login', stateful: { nodeTimeout: 20_000 } }],
+  services: [
+    { name: 'web' },
+    { name: 'cron', strategy: 'recreate' },
+    { name: 'login', stateful: { nodeTimeout: 20_000 } },
+  ],
 } as unknown as App;
 
 function pod(part: string, nodeName: string, { owner = 'ReplicaSet', spec = {}, status = {} } = {}): Pod {
@@ -63,4 +67,8 @@ test('a pod with a volume, an identity or a toleration of its own is only withdr
     { spec: { tolerations: [{ key: 'node.kubernetes.io/unreachable' }] } },
   ])
     assert.deepEqual(stepsAfter(100, pod('web', 'a'), pod('web', 'b', more)), ['patch web-b']);
+});
+
+test('a service that must not run twice gets no replacement while its pod may be running', () => {
+  assert.deepEqual(stepsAfter(100, pod('cron', 'b')), []);
 });

@@ -4,7 +4,7 @@
  * A pod is marked as not ready, which takes it out of every Service. Its kubelet undoes that when the node is back. The last
  * ready pod of a part is never marked. A pod that any node can run is deleted, so that its ReplicaSet requests another.
  */
-import type { App } from '../../../app/model.ts';
+import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import { DEAD_NODE_SECONDS } from '../objects/pod.ts';
@@ -31,11 +31,15 @@ export function lostPodSteps(input: LostPodsInput): { steps: ClusterUpkeepStep[]
   const served = new Set(serving.map(partOf));
   const lost = pods.filter(isLost);
   const withdrawn = lost.filter((pod) => isReady(pod) && served.has(partOf(pod)));
-  const replaceable = lost.filter((pod) => !isTerminating(pod) && isReplaceable(pod));
+  const serviceOf = ({ metadata }: Pod): Service | undefined =>
+    app?.services.find(({ name }) => name === metadata.labels?.[SERVICE_LABEL]);
+  // A silent pod may still be running, and a service with `recreate` must not run twice.
+  const replaceable = lost.filter(
+    (pod) => !isTerminating(pod) && isReplaceable(pod) && serviceOf(pod)?.strategy !== 'recreate',
+  );
   const waitFor = (pod: Pod): number => {
     if (pod.status?.phase === 'Pending') return 0;
-    const service = app?.services.find(({ name }) => name === pod.metadata.labels?.[SERVICE_LABEL]);
-    return service?.stateful?.nodeTimeout ?? (served.has(partOf(pod)) ? 0 : LAST_POD_WAIT);
+    return serviceOf(pod)?.stateful?.nodeTimeout ?? (served.has(partOf(pod)) ? 0 : LAST_POD_WAIT);
   };
   const due = replaceable.filter((pod) => (silent.get(pod.spec.nodeName ?? '') ?? 0) >= waitFor(pod));
   return {

@@ -52,10 +52,15 @@ export class NodeWatch {
 /** Only a dead or partitioned node causes these errors. Any other means that something has answered. */
 const NO_ANSWER = new Set(['ABORT_ERR', 'ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH']);
 
-function probe({ host, port, request }: ProbeTarget, answered: () => void): void {
+export function probe({ host, port, request }: ProbeTarget, answered: () => void): void {
   const options = { host, port, signal: AbortSignal.timeout(PROBE_TIMEOUT) };
-  const sent: Socket | ClientRequest =
-    request === undefined ? connect(options) : get({ ...options, ...request, agent: false });
+  let sent: Socket | ClientRequest;
+  try {
+    sent = request === undefined ? connect(options) : get({ ...options, ...request, agent: false });
+  } catch {
+    // Kubernetes accepts paths and headers that Node refuses to send. That says nothing against the node.
+    return answered();
+  }
   sent.once(request === undefined ? 'connect' : 'response', () => {
     answered();
     sent.destroy();
