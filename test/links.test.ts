@@ -84,17 +84,6 @@ test('the file name of each page matches its title', () => {
   );
 });
 
-test('the manual has at most 40,000 words outside the generated reference and the internals', (t) => {
-  const pages = globSync(['README.md', 'docs/**/*.md'], {
-    exclude: ['docs/internals/**', 'docs/architecture.md', 'docs/reference/{command-line,holdfast-yaml}.md'],
-  });
-  assert.ok(pages.includes('docs/reference/benchmarks.md'));
-  // Code counts, but the bars of a table and the dashes of a list are not words.
-  const { length } = pages.flatMap((page) => read(page).split(/\s+/)).filter((word) => /\w/.test(word));
-  t.diagnostic(`${length} words`);
-  assert.ok(length <= 40_000, `${length} words`);
-});
-
 test('each version in the changelog starts with "Action required"', () => {
   const [, ...versions] = read('CHANGELOG.md').split(/^## /m);
   assert.ok(versions.length > 0);

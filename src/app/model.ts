@@ -2,60 +2,13 @@
  * The parsed application, with defaults filled in and units resolved. Durations are in ms and sizes in bytes. It
  * contains no secrets, except any that the user wrote as a literal `value`.
  */
-import type { DatabaseSettings } from './database-settings.ts';
+import type { Database } from './database-model.ts';
 import type { Route, Router } from './router-model.ts';
-import type { Placement, Resources, Service, ValueSource } from './service-model.ts';
+import type { Placement, Service } from './service-model.ts';
 
+export type * from './database-model.ts';
 export type * from './router-model.ts';
 export type * from './service-model.ts';
-
-export type Database = ManagedDatabase | ExternalDatabase;
-
-/** A database that Holdfast manages. */
-export interface ManagedDatabase {
-  readonly topology: 'single' | 'replication' | 'galera';
-  /** The number of servers, which is 1 with topology `single`. */
-  readonly instances: number;
-  /** Set if the primary commits when no replica can acknowledge. Otherwise writes wait. */
-  readonly writesAlone?: true;
-  /** Set if every Galera server accepts writes. Otherwise only the primary does. */
-  readonly isMultiPrimary?: true;
-  /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
-  readonly failoverTimeout?: number;
-  /** How long a statement waits for a primary, in ms, if the file sets it. */
-  readonly primaryWait?: number;
-  /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
-  readonly verify?: string;
-  /** The untested MariaDB series to which the data may be converted, such as `12.3`. */
-  readonly upgradeTo?: string;
-  /** Over how many zones the servers must spread, if the file requires that. */
-  readonly zones?: number;
-  /** The schema's name on the server. */
-  readonly name: string;
-  /** The size of the InnoDB buffer pool, in bytes. */
-  readonly memory: number;
-  /** MariaDB's variables, if the file sets any. */
-  readonly settings?: DatabaseSettings;
-  /** The image of the servers on Kubernetes. Unset means the controller's default. */
-  readonly image?: string;
-  /** The size of the Kubernetes volume, in bytes. */
-  readonly storage: number;
-  /** Unset means the cluster's default class. */
-  readonly storageClass?: string;
-  /** The user's Secret with one password per account. Without one, the passwords are generated. */
-  readonly existingSecret?: string;
-  /** The App's placement without its service account, with the database's own keys merged into it. */
-  readonly placement?: Placement;
-  readonly resources?: Resources;
-}
-
-/** A server that the user manages. */
-export interface ExternalDatabase {
-  readonly topology: 'external';
-  readonly url: ValueSource;
-  /** The space-separated URLs of the replicas that a backfill waits for. */
-  readonly replicas?: ValueSource;
-}
 
 export interface Migrations {
   /** The folder of migration files, relative to the folder of `holdfast.yaml`. */

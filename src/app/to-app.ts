@@ -1,10 +1,7 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
 import { defined } from '../base/defined.ts';
-import { toSettings } from './database-settings.ts';
 import type {
   App,
-  Database,
-  ExternalDatabase,
   Migrations,
   RequestMatch,
   Route,
@@ -15,9 +12,9 @@ import type {
 } from './model.ts';
 import { byPrecedence, hostsOf, isWildcard, parseMatch } from './request-match.ts';
 import type { AppFile } from './schema/app-schema.ts';
+import { toDatabase } from './to-database.ts';
 import { toPlacement, toResources } from './to-placement.ts';
-import { toService, toSource, toVolumes, unlessEmpty } from './to-service.ts';
-import { defaultDatabaseName } from './validation/cross-field.ts';
+import { toService, toVolumes, unlessEmpty } from './to-service.ts';
 
 /** `file` must have passed the schema and the cross-field validation. */
 export function toApp(file: AppFile): App {
@@ -66,46 +63,6 @@ function toMigrations({ path, ...others }: NonNullable<AppFile['migrations']>): 
 
 function toSmokeRequest({ body, ...request }: AppFile['smoke'][number]): SmokeRequest {
   return { ...request, ...defined({ body }) };
-}
-
-/** The default number of servers: a primary, a standby, and a replica that can replace the standby. */
-const SERVERS = 3;
-
-function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): Database {
-  const { topology, name = defaultDatabaseName(file.name), resources, failoverTimeout, ...server } = database;
-  if (topology === 'external') return toExternal(database);
-  const { memory, storage, storageClass, existingSecret, withoutReplicas, instances = SERVERS } = server;
-  const { image, settings = {} } = server;
-  return {
-    topology,
-    instances: topology === 'single' ? 1 : instances,
-    name,
-    memory,
-    storage,
-    ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
-    ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
-    ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
-    ...defined({
-      failoverTimeout,
-      primaryWait: server.primaryWait,
-      verify: server.verify,
-      upgradeTo: server.upgradeTo,
-      zones: server.zones,
-      image,
-      storageClass,
-      existingSecret,
-      resources: toResources(file.resources, resources),
-      placement: toPlacement({ ...file, serviceAccount: undefined }, database),
-    }),
-  };
-}
-
-function toExternal({ url = {}, replicas }: NonNullable<AppFile['database']>): ExternalDatabase {
-  return {
-    topology: 'external',
-    url: toSource(url, 'DATABASE_URL'),
-    ...(replicas === undefined ? {} : { replicas: toSource(replicas, 'REPLICA_URLS') }),
-  };
 }
 
 /** Without `routes`, the only HTTP service gets every request. */

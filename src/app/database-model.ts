@@ -1,0 +1,51 @@
+/** The model of `database`. Durations are in ms and sizes in bytes. */
+import type { DatabaseSettings } from './database-settings.ts';
+import type { Placement, Resources, ValueSource } from './service-model.ts';
+
+export type Database = ManagedDatabase | ExternalDatabase;
+
+/** A database that Holdfast manages. */
+export interface ManagedDatabase {
+  readonly topology: 'single' | 'replication' | 'galera';
+  /** The number of servers, which is 1 with topology `single`. */
+  readonly instances: number;
+  /** Set if the primary commits when no replica can acknowledge. Otherwise writes wait. */
+  readonly writesAlone?: true;
+  /** Set if every Galera server accepts writes. Otherwise only the primary does. */
+  readonly isMultiPrimary?: true;
+  /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
+  readonly failoverTimeout?: number;
+  /** How long a statement waits for a primary, in ms, if the file sets it. */
+  readonly primaryWait?: number;
+  /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
+  readonly verify?: string;
+  /** The untested MariaDB series to which the data may be converted, such as `12.3`. */
+  readonly upgradeTo?: string;
+  /** Over how many zones the servers must spread, if the file requires that. */
+  readonly zones?: number;
+  /** The schema's name on the server. */
+  readonly name: string;
+  /** The size of the InnoDB buffer pool, in bytes. */
+  readonly memory: number;
+  /** MariaDB's variables, if the file sets any. */
+  readonly settings?: DatabaseSettings;
+  /** The image of the servers on Kubernetes. Unset means the controller's default. */
+  readonly image?: string;
+  /** The size of the Kubernetes volume, in bytes. */
+  readonly storage: number;
+  /** Unset means the cluster's default class. */
+  readonly storageClass?: string;
+  /** The user's Secret with one password per account. Without one, the passwords are generated. */
+  readonly existingSecret?: string;
+  /** The App's placement without its service account, with the database's own keys merged into it. */
+  readonly placement?: Placement;
+  readonly resources?: Resources;
+}
+
+/** A server that the user manages. */
+export interface ExternalDatabase {
+  readonly topology: 'external';
+  readonly url: ValueSource;
+  /** The space-separated URLs of the replicas that a backfill waits for. */
+  readonly replicas?: ValueSource;
+}

@@ -1,0 +1,48 @@
+/** Converts the validated `database` into its model. */
+import { defined } from '../base/defined.ts';
+import { toSettings } from './database-settings.ts';
+import type { Database, ExternalDatabase } from './model.ts';
+import type { AppFile } from './schema/app-schema.ts';
+import { toPlacement, toResources } from './to-placement.ts';
+import { toSource } from './to-service.ts';
+import { defaultDatabaseName } from './validation/cross-field.ts';
+
+/** The default number of servers: a primary, a standby, and a replica that can replace the standby. */
+const SERVERS = 3;
+
+export function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): Database {
+  const { topology, name = defaultDatabaseName(file.name), resources, failoverTimeout, ...server } = database;
+  if (topology === 'external') return toExternal(database);
+  const { memory, storage, storageClass, existingSecret, withoutReplicas, instances = SERVERS } = server;
+  const { image, settings = {} } = server;
+  return {
+    topology,
+    instances: topology === 'single' ? 1 : instances,
+    name,
+    memory,
+    storage,
+    ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
+    ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
+    ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
+    ...defined({
+      failoverTimeout,
+      primaryWait: server.primaryWait,
+      verify: server.verify,
+      upgradeTo: server.upgradeTo,
+      zones: server.zones,
+      image,
+      storageClass,
+      existingSecret,
+      resources: toResources(file.resources, resources),
+      placement: toPlacement({ ...file, serviceAccount: undefined }, database),
+    }),
+  };
+}
+
+function toExternal({ url = {}, replicas }: NonNullable<AppFile['database']>): ExternalDatabase {
+  return {
+    topology: 'external',
+    url: toSource(url, 'DATABASE_URL'),
+    ...(replicas === undefined ? {} : { replicas: toSource(replicas, 'REPLICA_URLS') }),
+  };
+}
