@@ -4,6 +4,7 @@ import type { ShellOptions } from '../database-data.ts';
 import type { ImportOptions } from '../database-import.ts';
 import type { SwitchoverOptions, UrlOptions } from '../database.ts';
 import type { VerifyCommandOptions } from '../database-verify.ts';
+import { addActivity } from './activity.ts';
 import { onCluster } from './define.ts';
 
 export function addDatabase(addCommand: AddCommand): void {
@@ -19,6 +20,7 @@ export function addDatabase(addCommand: AddCommand): void {
   )
     .option('--read', 'the URL that reads from the replicas')
     .option('--login <name>', 'include the user and password of a service, or of migrator');
+  addActivity(add);
   addData(add);
   add<SwitchoverOptions>(
     'switchover',
