@@ -5,9 +5,10 @@ import { renderStatus } from './render-status.ts';
 
 test('the status begins with the cause, folds long output, and only counts acknowledged warnings', () => {
   const text = renderStatus({ ...OUTAGE, acknowledge: ['no primary'] }, 0, (_, plain) => plain);
-  assert.deepEqual(text.split('\n').slice(1, 8), [
+  assert.deepEqual(text.split('\n').slice(1, 9), [
     '  database: no primary has been elected yet',
     '    The database is down, so requests that need it fail.',
+    '    Act: bring back db-2. The database then continues by itself.',
     '    ↳ web-1: unready: /ready answers 500',
     '    ↳ db-2: node b does not answer',
     '    ↳ worker-1: dead: exit code 1',

@@ -6,6 +6,7 @@ import type { JobStatus } from '../../platform/job-status.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import { comparisonCondition } from '../comparison-condition.ts';
 import type { AppStatus } from '../control.ts';
+import { withNextStep } from './next-step.ts';
 import { affectsReadiness, orderProblems, type Kind, type Problem, type Symptom } from './order-problems.ts';
 import { isStanding, withoutAcknowledged } from './standing-warnings.ts';
 
@@ -28,7 +29,8 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...(status.redundancy ?? []).flatMap((text) => warning(status.name, text, 'status')),
   ]);
   const waits = ofWaits(status, found.filter(affectsReadiness));
-  return orderProblems([...found.map((one) => withFullVolume(one, status.database)), ...waits]);
+  const all = [...found.map((one) => withFullVolume(one, status.database)), ...waits];
+  return orderProblems(all.map((one) => withNextStep(one, status)));
 }
 
 /** A server on a full volume fails in many ways, most of which do not name the volume. */

@@ -47,6 +47,8 @@ export interface Symptom {
   readonly reason: string;
   /** What users notice. Only an outage has it. */
   readonly effect?: string;
+  /** Whether to wait or to act, as a sentence that starts with `Wait:` or `Act:`. Only an outage has it. */
+  readonly advice?: string;
   /** The command that helps, without `holdfast` and without the flags of a target. */
   readonly command: string;
   /** Nothing outside its scope can have caused it. */

@@ -27,11 +27,11 @@ export function causeText({ part, reason }: Symptom, index: number): string {
 
 /** Returns a problem, with its effect and one line for each symptom indented below it. */
 export function problemText(problem: Problem, index: number, mostSymptoms = Infinity): string {
-  const { effect, symptoms } = problem;
+  const { effect, advice, symptoms } = problem;
   const more = symptoms.length - mostSymptoms;
   return [
     ...causeText(problem, index).split('\n'),
-    ...(effect === undefined ? [] : [effect]),
+    ...[effect, advice].filter((line) => line !== undefined),
     ...symptoms.slice(0, mostSymptoms).map((symptom) => `↳ ${headline(symptom)}`),
     ...(more > 0 ? [`↳ and ${counted(more, 'more symptom')}`] : []),
   ]

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { HEALTHY, REPLICA, service } from '../../../test/support/statuses.ts';
+import type { AppStatus } from '../control.ts';
+import { problemsOf } from './find-problems.ts';
+
+function nextStep(changes: Partial<AppStatus>): string {
+  const [first] = problemsOf({ ...HEALTHY, ...changes });
+  return `${first?.advice?.split(':')[0] ?? '-'} ${first?.command}`;
+}
+
+test('a database outage says to wait while the servers can recover, and to act otherwise', () => {
+  const killed = { ...REPLICA, state: 'starting', problem: 'its agent: killed by SIGKILL' };
+  const hung = { ...REPLICA, state: 'unready', problem: 'its agent does not respond' };
+  const database = { topology: 'replication', state: 'unready' };
+  assert.deepEqual(
+    [
+      { ...database, members: [killed, REPLICA, REPLICA] },
+      { ...database, members: [hung, REPLICA, REPLICA] },
+      { ...database, members: [killed, hung, hung] },
+      { topology: 'single', state: 'failed' },
+      { topology: 'external', state: 'unready' },
+    ].map((one) => nextStep({ database: one })),
+    [
+      'Wait database status',
+      'Wait database status',
+      'Act database status',
+      'Act logs database',
+      'Act status',
+    ],
+  );
+});
+
+test('an outage of a service says to act once restarts do not help, and sends nobody to a log that does not exist', () => {
+  assert.deepEqual(
+    [
+      { state: 'dead', problem: 'exit code 1' },
+      { state: 'dead', problem: 'exit code 1', failed: true },
+      { state: 'unready', problem: '/ready answers 500' },
+      { state: 'starting', problem: 'web: ErrImagePull', failed: true },
+    ].map((instance) => nextStep({ services: [service('web', instance)] })),
+    ['Wait logs web-1', 'Act logs web-1', 'Act logs web-1', 'Act status'],
+  );
+  assert.equal(nextStep({ backup: { state: 'failed', to: 's3' } }), '- backup status');
+});

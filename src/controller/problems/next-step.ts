@@ -1,0 +1,64 @@
+/** Chooses the command that shows more about a problem, and says for an outage whether to wait or to act. Pure. */
+import { defined } from '../../base/defined.ts';
+import { listed } from '../../base/format.ts';
+import { isFailedState } from '../../platform/components.ts';
+import type { Status } from '../../platform/status.ts';
+import type { Symptom } from './order-problems.ts';
+
+export function withNextStep(symptom: Symptom, status: Status): Symptom {
+  const advice = symptom.effect === undefined ? undefined : adviceOf(symptom, status);
+  return { ...symptom, ...defined({ command: commandOf(symptom, status), advice }) };
+}
+
+/** Returns undefined where the symptom's own command fits. */
+function commandOf(symptom: Symptom, status: Status): string | undefined {
+  const { kind, part, command } = symptom;
+  if (kind === 'wait') return commandOfWait(symptom, status);
+  if (command !== `logs ${part}`) return undefined;
+  // A process that was killed, hangs or has never started has nothing about that in its own log.
+  if (kind === 'instance' || kind === 'service-down') return symptom.hasOwnCause ? 'status' : undefined;
+  if (part === 'backup') return 'backup status';
+  if (part === 'database') return commandOfDatabase(status.database);
+  return part === 'router' && !isFailedState(status.router.state) ? 'status' : undefined;
+}
+
+function commandOfWait({ scope }: Symptom, { services }: Status): string | undefined {
+  if (services.some(({ name, rollout }) => name === scope && rollout?.preview !== undefined))
+    return `rollout status ${scope}`;
+  return scope === 'migrations' ? 'migrate status' : undefined;
+}
+
+function commandOfDatabase({ topology, state }: Status['database']): string | undefined {
+  if (topology === 'external') return 'status';
+  return topology === 'single' && isFailedState(state) ? undefined : 'database status';
+}
+
+const KEEPS_FAILING = 'Act: waiting is unlikely to fix this.';
+
+function adviceOf({ kind, part, scope }: Symptom, status: Status): string | undefined {
+  if (kind === 'database-down') return adviceOfDatabase(status.database);
+  if (part === 'router' || part === 'ledger')
+    return isFailedState(status[part]?.state) ? KEEPS_FAILING : 'Wait: Holdfast starts it again.';
+  const instances = status.services.find(({ name }) => name === scope)?.instances;
+  if (instances === undefined) return undefined;
+  if (instances.some(({ state, failed }) => !failed && ['starting', 'dead'].includes(state)))
+    return 'Wait: an instance is being started.';
+  return instances.some(({ failed }) => failed)
+    ? 'Act: its instances keep failing. Fix the cause, and release again.'
+    : 'Act: its instances run, but fail their health check.';
+}
+
+function adviceOfDatabase({ topology, state, problem = '', members = [] }: Status['database']): string {
+  if (topology === 'external')
+    return 'Act: Holdfast does not run this database. Check it, and the way to it.';
+  if (isFailedState(state)) return KEEPS_FAILING;
+  const stuck = members.filter(
+    (member) => isFailedState(member.state) || /does not (respond|answer)/.test(member.problem ?? ''),
+  );
+  // Without a majority no write is acknowledged, so a failover would not help. Nor does one begin while a missing server may have later writes.
+  if (stuck.length > 0 && (2 * stuck.length >= members.length || problem.includes('cannot prove')))
+    return `Act: bring back ${listed(stuck.map(({ id }) => id))}. The database then continues by itself.`;
+  return members.length > 1
+    ? 'Wait: Holdfast promotes another server, or starts the primary again.'
+    : 'Wait: Holdfast starts the server again.';
+}
