@@ -194,6 +194,24 @@ ledger: { store: database }`,
 backup: { to: s3://backups/shop, region: eu-central-1, secret: s3, keep: 14d }`,
   },
   {
+    title: 'Notifications',
+    keys: ['notify'],
+    guide: 'operations/alerts.md',
+    example: `notify:
+  webhook: { secret: alerts, key: webhook }
+  heartbeat: { secret: alerts, key: heartbeat }`,
+  },
+  {
+    title: 'Maintenance',
+    keys: ['maintenance'],
+    guide: 'operations/maintenance.md',
+    example: `maintenance:
+  page: { value: <h1>We will be back at noon</h1> }
+  retryAfter: 10m
+  allow: [203.0.113.0/24]
+  whenUnavailable: true`,
+  },
+  {
     title: 'Environments',
     keys: ['environments'],
     guide: 'guides/environments-and-secrets.md',

@@ -4,7 +4,7 @@
  */
 import type { Database } from './database-model.ts';
 import type { Route, Router } from './router-model.ts';
-import type { Placement, Service } from './service-model.ts';
+import type { Placement, Service, ValueSource } from './service-model.ts';
 
 export type * from './database-model.ts';
 export type * from './router-model.ts';
@@ -95,6 +95,28 @@ export interface ScheduledJob {
   readonly timeout?: number;
 }
 
+/** The source of a value that is not written in the file. */
+export type SecretSource = Extract<ValueSource, { kind: 'secret' | 'from' | 'file' }>;
+
+/** The sources of the URLs that are told about problems. */
+export interface Notify {
+  readonly webhook?: SecretSource;
+  readonly heartbeat?: SecretSource;
+}
+
+export interface MaintenanceSettings {
+  /** The page's HTML. */
+  readonly page?: string;
+  /** The file with it, until `withPageText` has read that. */
+  readonly pageFile?: string;
+  /** In ms. */
+  readonly retryAfter?: number;
+  /** The addresses and networks of the clients that still reach the application. */
+  readonly allow?: readonly string[];
+  /** Whether the page also replaces the router's own 503. */
+  readonly whenUnavailable?: boolean;
+}
+
 /** The active application is stored in this form, so a key that was added after a release must be optional. */
 export interface App {
   readonly name: string;
@@ -112,6 +134,8 @@ export interface App {
   readonly imagePullSecrets: readonly string[];
   readonly ledger?: Ledger;
   readonly backup?: Backup;
+  readonly notify?: Notify;
+  readonly maintenance?: MaintenanceSettings;
   readonly networkPolicy?: { readonly enabled?: boolean; readonly monitoringNamespaces?: readonly string[] };
   /** Parts of the standing warnings that the user has accepted. */
   readonly acknowledge?: readonly string[];

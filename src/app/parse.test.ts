@@ -285,7 +285,7 @@ volumes: []`;
     '8:10  services.web.run: expected the command that starts one instance; found the number 12',
     '9:19  routes./login: there is no service "logni"; did you mean "login"?',
     '10:17  router.port: expected a whole number from 0 to 65535; found "8080"',
-    '11:1  volumes: unknown key; expected one of name, services, jobs, routes, router, database, migrations, ledger, backup, logs, smoke, imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, podAnnotations, podLabels, serviceAccount, resources, networkPolicy, environments, acknowledge, testing, paused',
+    '11:1  volumes: unknown key; expected one of name, services, jobs, routes, router, database, migrations, ledger, backup, notify, maintenance, logs, smoke, imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, podAnnotations, podLabels, serviceAccount, resources, networkPolicy, environments, acknowledge, testing, paused',
   ]);
 });
 

@@ -8,13 +8,14 @@ import type {
   Router,
   RouterTls,
   ScheduledJob,
+  SecretSource,
   SmokeRequest,
 } from './model.ts';
 import { byPrecedence, hostsOf, isWildcard, parseMatch } from './request-match.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toDatabase } from './to-database.ts';
 import { toPlacement, toResources } from './to-placement.ts';
-import { toService, toVolumes, unlessEmpty } from './to-service.ts';
+import { toService, toSource, toVolumes, unlessEmpty } from './to-service.ts';
 
 /** `file` must have passed the schema and the cross-field validation. */
 export function toApp(file: AppFile): App {
@@ -35,6 +36,8 @@ export function toApp(file: AppFile): App {
       acknowledge: unlessEmpty(file.acknowledge ?? []),
       ledger: file.ledger,
       backup: file.backup,
+      notify: toNotify(file),
+      maintenance: toMaintenance(file),
       networkPolicy: toNetworkPolicy(file),
     }),
     logs: file.logs,
@@ -47,6 +50,18 @@ export function toApp(file: AppFile): App {
 
 function toNetworkPolicy({ networkPolicy = {} }: AppFile): App['networkPolicy'] {
   return Object.keys(networkPolicy).length === 0 ? undefined : defined(networkPolicy);
+}
+
+function toNotify({ notify = {} }: AppFile): App['notify'] {
+  // The schema allows no other kind of source.
+  const sources = Object.entries(defined(notify)).map(
+    ([key, source]) => [key, toSource(source, key) as SecretSource] as const,
+  );
+  return unlessEmpty(Object.fromEntries(sources));
+}
+
+function toMaintenance({ maintenance: { page, ...others } = {} }: AppFile): App['maintenance'] {
+  return unlessEmpty(defined({ ...others, page: page?.value, pageFile: page?.file }));
 }
 
 function toJobs({ jobs = {} }: AppFile): ScheduledJob[] {

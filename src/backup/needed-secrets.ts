@@ -11,7 +11,7 @@ export interface NeededSecret {
   readonly usedBy: string;
 }
 
-export function neededSecrets({ services, database, router, backup }: App): NeededSecret[] {
+export function neededSecrets({ services, database, router, backup, notify }: App): NeededSecret[] {
   const external = database?.topology === 'external' ? database : undefined;
   const withKeys = (secret: string | undefined, keys: readonly string[], usedBy: string): NeededSecret[] =>
     secret === undefined ? [] : keys.map((key) => ({ secret, key, usedBy }));
@@ -20,6 +20,8 @@ export function neededSecrets({ services, database, router, backup }: App): Need
     ...ofSource(external?.url, 'database.url'),
     ...ofSource(external?.replicas, 'database.replicas'),
     ...tlsSecrets(router.tls).flatMap((secret) => withKeys(secret, ['tls.crt', 'tls.key'], 'router.tls')),
+    ...ofSource(notify?.webhook, 'notify.webhook'),
+    ...ofSource(notify?.heartbeat, 'notify.heartbeat'),
     ...withKeys(backup?.secret, credentialKeys(backup?.to), 'backup.secret'),
   ];
 }

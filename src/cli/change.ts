@@ -108,7 +108,9 @@ async function followChange(
 
 /** Detects that another command has requested a different count in the meantime. */
 function supersededBy({ services }: Status, { counts = {} }: ChangeRequest): string | undefined {
-  const others = services.filter(({ name, wanted }) => (counts[name] ?? wanted) !== wanted);
+  const others = services.filter(
+    ({ name, wanted, held }) => held === undefined && (counts[name] ?? wanted) !== wanted,
+  );
   const words = others.map(
     ({ name, wanted }) =>
       `${name} is to have ${counted(wanted, 'instance')} by now, not ${counts[name] ?? 0}`,

@@ -11,6 +11,7 @@ import { addDatabase } from './commands/database.ts';
 import { addDeploy, addExport } from './commands/deploy.ts';
 import { addLedger } from './commands/ledger.ts';
 import { addLocal, addSetup } from './commands/local.ts';
+import { addMaintenance, addNotify } from './commands/maintenance.ts';
 import { addMigrate } from './commands/migrate.ts';
 import { addJob, addOperate, addRollout } from './commands/operate.ts';
 import { addSecret } from './commands/secret.ts';
@@ -59,6 +60,8 @@ export function commandLine(
   addOperate(add);
   addRollout(below('rollout', 'follow, promote or abort a canary release'));
   addJob(below('job', 'run a scheduled job now'));
+  addMaintenance(below('maintenance', 'show users a page, and hold workers and jobs'));
+  addNotify(below('notify', 'test the notifications'));
   addSecret(below('secret', 'set, list and remove the secrets that the file refers to'));
   program.commandsGroup('Manage data:');
   addDatabase(

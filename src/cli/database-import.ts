@@ -1,10 +1,15 @@
 /** `holdfast database import`. */
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { messageOf, UserError } from '../base/errors.ts';
+import { createInterface } from 'node:readline/promises';
+import { EXIT_FAILED, messageOf, UserError } from '../base/errors.ts';
 import { counted, duration, printable } from '../base/format.ts';
+import type { AppClient, Target } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
 import { importDatabase, type ImportRequest, type ImportResult } from '../client/database/import.ts';
+import { databaseClients, restartAndWait } from '../client/database/restart-after-import.ts';
+import { switchMaintenance } from '../client/maintenance.ts';
+import { targetFlags } from '../client/problems.ts';
 import { connectionUrl, parseConnectionUrl, redacted } from '../database/connection-url.ts';
 import { SourceDatabase } from '../migration/import/source/source-database.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -15,6 +20,8 @@ import { askHidden } from './secret.ts';
 export interface ImportOptions extends CommonOptions {
   readonly from?: string;
   readonly replace?: boolean;
+  /** Whether maintenance is on during the import. Unset asks on a terminal. */
+  readonly maintenance?: boolean;
   readonly dryRun?: boolean;
   readonly database?: string;
   readonly allowNoPrimaryKey?: boolean;
@@ -38,6 +45,8 @@ export async function databaseImport(
   context: CommandContext,
 ): Promise<number> {
   using input = await openInput(file, options, context);
+  const client = await connect(targetOf(options, context));
+  const closes = await wantsMaintenance(client, options, context);
   const began = performance.now();
   const { name, bytes, size, server } = input;
   using progress = new TransferProgress(context.stderr, 'importing', size);
@@ -56,12 +65,113 @@ export async function databaseImport(
     });
   const { replace, dryRun, database, allowNoPrimaryKey } = options;
   const request = { source, name, compare, replace, dryRun, database, allowNoPrimaryKey };
-  const imported = await importDatabase(await connect(target), request, target);
-  const result = { ...imported, notes: [...(server?.notes ?? []), ...imported.notes] };
+  const run = (): Promise<ImportResult> => importDatabase(client, request, target);
+  const imported = await (closes ? inMaintenance(run, client, target) : run());
+  const ms = performance.now() - began;
   progress.end();
+  const after = isReplacing(options)
+    ? await resume(imported, closes, client, targetOf(options, context))
+    : { notes: [], code: 0 };
+  const result = { ...imported, notes: [...(server?.notes ?? []), ...imported.notes, ...after.notes] };
   if (options.json === true) printJson(context, result);
-  else print(context, summary(result, performance.now() - began, options));
-  return 0;
+  else print(context, summary(result, ms, options));
+  return after.code;
+}
+
+/** Maintenance that is on already is the user's own to end. */
+async function wantsMaintenance(
+  client: AppClient,
+  options: ImportOptions,
+  context: CommandContext,
+): Promise<boolean> {
+  const { maintenance, json } = options;
+  if (maintenance === true) {
+    if (!isReplacing(options))
+      throw new UserError('--maintenance needs --replace, and does not go with --dry-run');
+    return (await client.status())?.maintenance === undefined;
+  }
+  if (maintenance === false || !isReplacing(options) || json === true || !process.stdin.isTTY) return false;
+  return offerMaintenance(client, context);
+}
+
+function isReplacing({ replace, dryRun }: ImportOptions): boolean {
+  return replace === true && dryRun !== true;
+}
+
+async function offerMaintenance(
+  client: AppClient,
+  { stderr: output, interrupted: signal }: CommandContext,
+): Promise<boolean> {
+  const status = await client.status().catch(() => undefined);
+  if (status === undefined || status.maintenance !== undefined) return false;
+  const terminal = createInterface({ input: process.stdin, output });
+  const question = 'What users write during the import is lost. Turn maintenance on until it is done? [Y/n] ';
+  const answer = await terminal.question(question, { signal }).catch(() => undefined);
+  terminal.close();
+  if (answer === undefined) throw new UserError('nothing was imported');
+  return !/^no?$/i.test(answer.trim());
+}
+
+/** An import that fails has changed nothing, so the users come back. */
+async function inMaintenance(
+  run: () => Promise<ImportResult>,
+  client: AppClient,
+  target: Target,
+): Promise<ImportResult> {
+  try {
+    await switchMaintenance(client, { isOn: true }, target);
+    target.notify('maintenance is on');
+    return await run();
+  } catch (error) {
+    await client.setMaintenance(false).then(
+      () => target.notify('maintenance is turned off again'),
+      () => target.notify(staysOn(target)),
+    );
+    throw error;
+  }
+}
+
+function staysOn(target: Target): string {
+  return `Maintenance is still on. To serve users again: holdfast maintenance off${targetFlags(target)}`;
+}
+
+/**
+ * Restarts the instances, and ends the maintenance that this command has begun.
+ * @returns the exit code, which is 1 if users are kept out against the plan
+ */
+async function resume(
+  { next }: ImportResult,
+  hasClosed: boolean,
+  client: AppClient,
+  target: Target,
+): Promise<{ notes: string[]; code: number }> {
+  const services = await databaseClients(client);
+  const closed = hasClosed ? [staysOn(target)] : [];
+  // A new instance would wait for the migrations.
+  if (next !== null) {
+    const commands = services.map((name) => `  holdfast restart ${name}${targetFlags(target)}`);
+    return {
+      notes: [
+        'Instances may have cached the former data. Once the migrations are applied, restart them:',
+        ...commands,
+        ...closed,
+      ],
+      code: 0,
+    };
+  }
+  try {
+    if (services.length > 0) await restartAndWait(client, services, target);
+    if (hasClosed) await switchMaintenance(client, { isOn: false }, target);
+    return {
+      notes: [`The instances have been restarted${hasClosed ? ', and maintenance is off again' : ''}.`],
+      code: 0,
+    };
+  } catch (error) {
+    return {
+      notes: [`The restart of the instances has not finished. ${messageOf(error)}`, ...closed],
+      code: hasClosed ? EXIT_FAILED : 0,
+    };
+  }
 }
 
 function openInput(

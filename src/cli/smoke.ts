@@ -9,6 +9,7 @@ import type { RouterAccess } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
 import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../platform/smoke-request.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
+import { withBypass } from '../routing/router/config/maintenance-lines.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter } from './display/render-status.ts';
@@ -31,13 +32,18 @@ export async function smoke(options: SmokeOptions, context: CommandContext): Pro
   const timeoutMs = durationOf('--timeout', options.timeout);
   const requests = await requestsOf(options, context);
   await using router = await routerOf(options, context);
-  const { url, forwardsTo } = router;
+  const { url, forwardsTo, bypass } = router;
   const limit = AbortSignal.timeout(timeoutMs);
   const site = await siteOf(url, options, context);
   const signal = AbortSignal.any([limit, context.interrupted]);
   const results: SmokeResult[] = [];
   for (const request of requests) {
-    const result = await sendSmokeRequest(url, withDefaultHost(request, forwardsTo), signal, site);
+    const result = await sendSmokeRequest(
+      url,
+      withBypass(withDefaultHost(request, forwardsTo), bypass),
+      signal,
+      site,
+    );
     results.push(result);
     if (options.json !== true) print(context, rendered(result, context));
   }
@@ -66,8 +72,16 @@ function parsed(text: string): SmokeRequest[] {
   }
 }
 
-async function routerOf({ url, ...options }: SmokeOptions, context: CommandContext): Promise<RouterAccess> {
-  if (url === undefined) return (await connect(targetOf(options, context))).router();
+/** Smoke requests are the team's, so they get past the maintenance page. */
+async function routerOf(
+  { url, ...options }: SmokeOptions,
+  context: CommandContext,
+): Promise<RouterAccess & { readonly bypass?: string | undefined }> {
+  if (url === undefined) {
+    const client = await connect(targetOf(options, context));
+    const bypass = (await client.status())?.maintenance?.bypass;
+    return Object.assign(await client.router(), { bypass });
+  }
   // An environment also has values files, which may change the requests.
   if (options.context !== undefined && options.environment === undefined)
     throw new UserError('--url and --context both say where the application is; give only one');

@@ -30,7 +30,7 @@ export function targetFlags({ context, namespace, values = [] }: ClusterFlags): 
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}${files}`;
 }
 
-/** Returns what the user has to do about the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */
+/** Returns what the user has to do about maintenance, the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */
 export function backupWarnings(status: AppStatus, options: ClusterFlags = {}): string[] {
   const { name, backup } = withoutAcknowledged(status);
   const [{ keyExported, secretsLost, omitted = [] }, flags] = [backup ?? {}, targetFlags(options)];
@@ -41,6 +41,9 @@ export function backupWarnings(status: AppStatus, options: ClusterFlags = {}): s
           `warning: the Secret ${name}-generated was missing, so the services have new values. To get the former ones back: ` +
             `holdfast restore --secrets --to ${timeText(secretsLost)}${flags}`,
         ]),
+    ...(status.maintenance === undefined
+      ? []
+      : [`warning: maintenance is on. To serve users again: holdfast maintenance off${flags}`]),
     ...omitted.map((line) => `warning: ${line}`),
     ...(keyExported === false ? [`warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, flags)}`] : []),
   ];

@@ -19,7 +19,9 @@ export function readinessOfParts(status: AppStatus): PartReadiness[] {
       .map((component) => componentReadiness(component, status));
   return [
     ...components(false),
-    ...(status.idle === undefined ? status.services : []).map((service) => serviceReadiness(service, status)),
+    ...(status.idle === undefined ? status.services : []).map(
+      (service) => heldWorker(service) ?? serviceReadiness(service, status),
+    ),
     ...components(true),
   ];
 }
@@ -66,6 +68,12 @@ function componentReadiness(
       (name === 'backup' ? problem : undefined) ??
       state);
   return { name, done: isReady, failed: isFailedState(state), text };
+}
+
+function heldWorker({ name, held, instances }: ServiceStatus): PartReadiness | undefined {
+  return held === undefined
+    ? undefined
+    : { name, done: instances.length === 0, failed: false, text: `held, because ${held}` };
 }
 
 function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadiness {

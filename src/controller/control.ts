@@ -1,7 +1,7 @@
 /** The operations that a running application's controller offers, on both platforms. */
 import type { MetricsReport } from '../base/metrics/merge.ts';
 import type { History } from '../platform/history.ts';
-import type { Status } from '../platform/status.ts';
+import type { NotifyTest, Status } from '../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 import type { RolloutRequests } from '../scaling/rollout-request.ts';
@@ -33,6 +33,10 @@ export interface ApplicationControl {
   restart(service: string, isRelease?: boolean): Promise<AppStatus | undefined>;
   /** Promotes or aborts canaries, by service. */
   steerRollouts(requests: RolloutRequests): Promise<unknown>;
+  /** Requests maintenance, or its end. The status says when that has taken effect. */
+  setMaintenance(isOn: boolean): Promise<unknown>;
+  /** Has the controller call the URLs of `notify` once, as it does for a real problem. */
+  testNotify(): Promise<NotifyTest>;
   /** Retries migrations that have failed. */
   migrate(): Promise<AppStatus | undefined>;
 }

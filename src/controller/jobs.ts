@@ -9,20 +9,21 @@ import type { JobObservation, JobStatus } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { PhaseInput } from './phase.ts';
 import { awaitedService } from './phases/dependencies.ts';
-import { awaitsVerdict, servingOf } from '../release/serving.ts';
+import { awaitsVerdict, IN_MAINTENANCE, servingOf } from '../release/serving.ts';
 
 type JobFacts = Pick<PhaseInput, 'desired' | 'observed'>;
 
 /** Returns why no run of a job may start now. A run in progress continues. */
 export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
   const { desired, observed } = facts;
-  const { idle } = servingOf(desired);
+  const { idle, maintenance } = servingOf(desired);
   if (idle !== undefined) return idle.reason;
+  if (maintenance !== undefined) return IN_MAINTENANCE;
   if (hasPendingMigrations(facts)) return 'migrations are pending';
   if (desired.active === undefined) return 'no version is active yet';
   if (!['ready', 'none'].includes(observed.database.state)) return 'the database is not ready';
   const service = desired.active.app.services.find(({ name }) => name === job.service);
-  const awaited = service && awaitedService(service, observed);
+  const awaited = service && awaitedService(service, facts);
   return awaited === undefined ? lackOfCode(job, facts) : `${awaited} is not ready`;
 }
 

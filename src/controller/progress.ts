@@ -1,6 +1,7 @@
 /** How far the active version of each service is rolled out. Pure. */
 import type { Service } from '../app/model.ts';
 import type { RolloutObservation } from '../platform/observation.ts';
+import { isHeld } from '../release/serving.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { PhaseInput } from './phase.ts';
 
@@ -26,7 +27,8 @@ export function progressOf(service: Service, facts: Facts): Pick<RolloutObservat
 }
 
 export function countOf(service: Service, { desired, observed }: Facts): number {
-  return observed.stopped?.includes(service.name) === true ? 0 : instanceCount(service, desired.scale);
+  const isStopped = isHeld(service, desired) || observed.stopped?.includes(service.name) === true;
+  return isStopped ? 0 : instanceCount(service, desired.scale);
 }
 
 export function hasDatabase({ observed }: Facts): boolean {

@@ -84,6 +84,8 @@ export interface ReconcileResult extends HealthFacts {
   readonly unready?: string;
   /** What the API server has denied. All other steps were carried out. */
   readonly denied?: string;
+  /** Whom the desired version has told about problems. */
+  readonly notify?: App['notify'];
   /** An instance is draining, and no watch reports its remaining users. */
   readonly leaving: boolean;
   /** Instance counts follow the load, which no watch reports. */
@@ -114,6 +116,7 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
     ...defined({
       problem,
       denied,
+      notify: desired.latest.app.notify,
       volumeProblem: [observed.database.volumeProblem, observed.volumeProblem].find(Boolean),
       scaling: observed.scaling,
     }),

@@ -28,7 +28,8 @@ import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
 import { withRouterReport } from './router-status.ts';
 import { siteRole } from './site/role.ts';
-import { servingOf } from '../release/serving.ts';
+import { maintenanceStatus } from './maintenance-status.ts';
+import { IN_MAINTENANCE, isHeld, servingOf } from '../release/serving.ts';
 import { canaryStatus } from './canary/status.ts';
 
 export interface StatusInput extends PhaseInput {
@@ -55,6 +56,7 @@ export function statusOf(input: StatusInput): Status {
     services: [...names].map((name) => serviceStatus(name, input)),
     ...defined({
       idle: servingOf(desired).idle?.reason,
+      maintenance: maintenanceStatus(input),
       jobs: jobStatuses(input),
       refusedPods: observed.refusedPods?.map(({ part, reason }) => ({ part, reason })),
       acknowledge: app.acknowledge,
@@ -153,10 +155,7 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
   return {
     name,
     stateful: service?.stateful !== undefined,
-    wanted:
-      service === undefined || servingOf(desired).idle !== undefined
-        ? 0
-        : instanceCount(service, desired.scale),
+    ...wantedOf(service, desired),
     ready: instances.filter((instance) => instance.state === 'ready').length,
     ...(table === undefined
       ? {}
@@ -165,6 +164,13 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
     ...canaryStatus(name, input),
     instances: instancesStatus(instances, service, input),
   };
+}
+
+function wantedOf(service: Service | undefined, desired: Desired): Pick<ServiceStatus, 'wanted' | 'held'> {
+  if (service === undefined || servingOf(desired).idle !== undefined) return { wanted: 0 };
+  return isHeld(service, desired)
+    ? { wanted: 0, held: IN_MAINTENANCE }
+    : { wanted: instanceCount(service, desired.scale) };
 }
 
 function instancesStatus(

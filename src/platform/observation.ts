@@ -139,6 +139,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly members?: readonly DatabaseMember[];
   /** With several servers: whether they have the same data. */
   readonly comparison?: ComparisonStatus;
+  /** For a few minutes after a failover: the primary that failed. */
+  readonly failedOverFrom?: string;
   /** Kubernetes only: since when a managed database has been continuously ready. */
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */

@@ -73,6 +73,7 @@ const service = z
     stateful: z.boolean().describe("Whether it keeps its users' sessions in memory."),
     wanted: integer('The desired number of instances.'),
     ready: integer('The number of ready instances.'),
+    held: text('Why this worker has no instances.').exactOptional(),
     epoch: integer('The epoch of its owner table.').exactOptional(),
     copies: copies.exactOptional(),
     lost: loss.exactOptional(),
@@ -118,6 +119,7 @@ export const COMPONENT_SCHEMAS = {
       problem,
       members: list(member).exactOptional(),
       comparison: comparisonStatusSchema.exactOptional(),
+      failedOverFrom: text('For a few minutes after a failover: the primary that failed.').exactOptional(),
     })
     .describe('The database, as the services see it.'),
   migrations: z
@@ -151,12 +153,40 @@ const wait = z
   .describe('Something that is not ready yet.')
   .readonly();
 
+const maintenance = z
+  .object({
+    since: integer('When it was turned on, in ms since the epoch.'),
+    bypass: text('The path of the link that lets a browser through.'),
+    pending: list(text('What still runs or serves. Maintenance is in effect once nothing does.')),
+  })
+  .describe('It is present while maintenance is on.')
+  .readonly();
+
+const notifyTest = z
+  .object({
+    id: text('Identifies the request.'),
+    ok: z.boolean().describe('Whether every URL that was called has accepted the call.'),
+    results: list(text('What happened for one URL.')),
+  })
+  .describe('The result of the last `holdfast notify test`.')
+  .readonly();
+
+const notify = z
+  .object({
+    problem: text('Why messages or heartbeats are not delivered.').exactOptional(),
+    test: notifyTest.exactOptional(),
+  })
+  .describe('The notifications, if the application has them.')
+  .readonly();
+
 export const STATUS_SCHEMA = z
   .object({
     name: text('The name of the application.'),
     url: text('The URL at which users reach it.').nullable(),
     state: z.enum(['ready', 'changing', 'failing']).describe('ready, changing or failing.'),
     idle: text('Why no service, job or ledger runs here, if none is meant to.').exactOptional(),
+    maintenance: maintenance.exactOptional(),
+    notify: notify.exactOptional(),
     services: list(service),
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,
@@ -178,4 +208,6 @@ export type InstanceStatus = z.infer<typeof instance>;
 export type CopiesStatus = z.infer<typeof copies>;
 export type MemberStatus = z.infer<typeof member>;
 export type ContractStatus = z.infer<typeof contract>;
+export type NotifyStatus = z.infer<typeof notify>;
+export type NotifyTest = z.infer<typeof notifyTest>;
 export type ComponentName = keyof typeof COMPONENT_SCHEMAS;

@@ -2,10 +2,12 @@
  * Derives from the release state what may run and where traffic goes. The phases and the platforms read only this value, so they
  * need not know the steps of a canary or the roles of sites. It is plain JSON. Pure.
  */
-import type { App } from '../app/model.ts';
+import type { App, Service } from '../app/model.ts';
+import { defined } from '../base/defined.ts';
 import { shortDigest } from '../base/digest.ts';
 import { slotsOfShare } from '../protocol/slot.ts';
-import type { VersionSplit } from '../routing/router/config/router-spec.ts';
+import type { RouterSpec, VersionSplit } from '../routing/router/config/router-spec.ts';
+import { DEFAULT_PAGE, DEFAULT_RETRY_AFTER } from '../routing/router/config/maintenance-lines.ts';
 import type { SlotSplit } from '../routing/version-slots.ts';
 import {
   ALL_USERS,
@@ -17,11 +19,13 @@ import {
 } from '../scaling/canary/canary.ts';
 import { DRILL_FAILURES } from '../scaling/canary/drill-canary.ts';
 import { canaryId } from '../scaling/canary/verdict.ts';
-import type { ReleaseState } from './state.ts';
+import type { Maintenance, ReleaseState } from './state.ts';
 
 export interface Serving {
   /** If present, nothing of the application runs but the router, which forwards every request or responds with 503. */
   readonly idle?: { readonly reason: string; readonly forwardTo?: string | undefined };
+  /** If present, only the team reaches the services, and no worker or job runs. */
+  readonly maintenance?: Maintenance;
   /** The services that have instances of several versions. Any other service runs only the active one. */
   readonly services: readonly SideBySide[];
 }
@@ -56,12 +60,41 @@ interface Instance {
 export function servingOf({
   replicaSite,
   canaries = {},
-}: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries'>): Serving {
+  maintenance,
+}: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries' | 'maintenance'>): Serving {
+  const closed = defined({ maintenance });
   if (replicaSite !== undefined)
-    return { idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo }, services: [] };
+    return {
+      idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo },
+      ...closed,
+      services: [],
+    };
   return {
+    ...closed,
     services: Object.entries(withoutEnded(canaries)).map(([service, canary]) => fromCanary(service, canary)),
   };
+}
+
+export const IN_MAINTENANCE = 'maintenance is on';
+
+/** Whether a service is a worker that must not run now. Any other keeps its instances, and so its sessions. */
+export function isHeld(
+  { isWorker }: Service,
+  { maintenance }: Pick<Serving, 'maintenance'> | Pick<ReleaseState<unknown>, 'maintenance'>,
+): boolean {
+  return isWorker === true && maintenance !== undefined;
+}
+
+/** Returns the router's part of maintenance, which is empty for an application that does not use it. */
+export function maintenanceRouting(
+  { maintenance: settings = {} }: App,
+  serving: Serving | undefined,
+): Pick<RouterSpec, 'maintenance' | 'unavailablePage'> {
+  const { page = DEFAULT_PAGE, retryAfter = DEFAULT_RETRY_AFTER, allow = [], whenUnavailable } = settings;
+  return defined({
+    maintenance: serving?.maintenance && { page, retryAfter, allow, token: serving.maintenance.token },
+    unavailablePage: whenUnavailable === true ? page : undefined,
+  });
 }
 
 function fromCanary(service: string, canary: Canary): SideBySide {
@@ -129,7 +162,9 @@ export function versionSplits({ services }: App, serving: Serving | undefined): 
 }
 
 /** Returns the hash of a router's structure together with where traffic goes, which takes effect by a reload. */
-export function structureWith(structure: string, app: App, serving: Serving | undefined): string {
+export function structureWith(own: string, app: App, serving: Serving | undefined): string {
+  const pages = Object.entries(maintenanceRouting(app, serving));
+  const structure = pages.length === 0 ? own : shortDigest(JSON.stringify([own, pages]));
   if (serving?.idle !== undefined) return shortDigest(JSON.stringify([structure, serving.idle.forwardTo]));
   const splits = versionSplits(app, serving);
   return splits.size === 0 ? structure : shortDigest(JSON.stringify([structure, ...splits]));

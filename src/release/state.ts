@@ -36,6 +36,14 @@ export interface ReplicaSiteRole {
   readonly isLeaving?: true;
 }
 
+/** The user turns it on and off. No step of a release changes it. */
+export interface Maintenance {
+  /** In ms since the epoch. */
+  readonly since: number;
+  /** The secret part of the bypass link. */
+  readonly token: string;
+}
+
 /** Versions are compared by identity. */
 export interface ReleaseState<V> {
   readonly active?: V | undefined;
@@ -47,6 +55,7 @@ export interface ReleaseState<V> {
   readonly contracting?: string | undefined;
   readonly replicaSite?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries | undefined;
+  readonly maintenance?: Maintenance | undefined;
 }
 
 /** Makes the desired version active, so that instances are started from it from now on. */
@@ -80,8 +89,17 @@ export function isReleaseStep(step: { readonly kind: string }): step is ReleaseS
 
 /** Returns every field of the state, so that the result can be spread over an earlier one. */
 export function releaseStateOf<V>(state: ReleaseState<V>): Required<ReleaseState<V>> {
-  const { active, accepted, refused, contracting, replicaSite, canaries } = state;
-  return { active, accepted, refused, contracting, replicaSite, canaries };
+  const { active, accepted, refused, contracting, replicaSite, canaries, maintenance } = state;
+  return { active, accepted, refused, contracting, replicaSite, canaries, maintenance };
+}
+
+/** Turning it on again keeps the link that the team already has. */
+export function nextMaintenance(
+  before: Maintenance | undefined,
+  isOn: boolean,
+  { now, token }: Pick<Release, 'now' | 'token'>,
+): Maintenance | undefined {
+  return isOn ? (before ?? { since: now, token: token() }) : undefined;
 }
 
 export function nextState<V extends Version>(

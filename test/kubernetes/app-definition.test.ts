@@ -186,6 +186,8 @@ const STATUS: Complete<Status> = {
   url: null,
   idle: 'this is a replica site',
   acknowledge: ['visits'],
+  maintenance: { since: 1, bypass: '/.holdfast/maintenance/a', pending: ['the job report is still running'] },
+  notify: { problem: 'none', test: { id: 'a', ok: true, results: ['accepted'] } },
   refusedPods: [{ part: 'login', reason: 'exceeded quota' }],
   silentNodes: ['node1'],
   volumesWithoutBackup: ['uploads'],
@@ -206,6 +208,7 @@ const STATUS: Complete<Status> = {
     {
       name: 'login',
       stateful: true,
+      held: 'maintenance is on',
       wanted: 2,
       ready: 1,
       epoch: 3,
@@ -264,6 +267,7 @@ const STATUS: Complete<Status> = {
         warnings: ['its volume is 80 % full'],
       } satisfies Complete<NonNullable<Status['database']['members']>[number]>,
     ],
+    failedOverFrom: 'db-0',
     comparison: {
       state: 'repairing',
       comparedAt: 1,

@@ -43,7 +43,7 @@ function secretsIn(file: unknown): string[] {
       dirname(join('/', path)) === '/run/secrets' ? valueAt(source, 'file') : undefined,
     ),
   ]);
-  const others = ['secrets', 'database'].flatMap((key) => valuesOf(valueAt(file, key), 'file'));
+  const others = ['secrets', 'database', 'notify'].flatMap((key) => valuesOf(valueAt(file, key), 'file'));
   return texts([...ofServices, ...others]);
 }
 

@@ -10,6 +10,7 @@ import { backup } from './backup-schema.ts';
 import { database, ledger, migrations } from './database-schema.ts';
 import { environments } from './environment-schema.ts';
 import { jobs } from './job-schema.ts';
+import { maintenance, notify } from './operations-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import { routeKey, router } from './router-schema.ts';
@@ -54,6 +55,8 @@ export const appFileSchema = group('name, services and more', {
     .optional()
     .describe('Optional gapless transaction logs, which every service gets as LEDGER_URL.'),
   backup: backup.optional().describe('Continuous backups, from which any time can be restored.'),
+  notify: notify.optional().describe('Who is told about problems that affect users or backups.'),
+  maintenance: maintenance.optional().describe('What users get during `holdfast maintenance on`.'),
   logs: group('size', {
     size: size('64Ki', '10Gi', '10Mi').describe('The size limit of each log file on a machine.'),
   })

@@ -38,7 +38,7 @@ function isNetwork(text: string): boolean {
 
 const NETWORK = 'an address or a network such as 10.0.0.0/8';
 
-const networks = listOf(
+export const networks = listOf(
   text(NETWORK, { pattern: /^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$/, longest: 50 })
     .refine(isNetwork, { error: NETWORK })
     .describe('An IP address or a CIDR network.'),

@@ -156,4 +156,13 @@ export const replicasSource = serverSource.describe(
   'The source of the space-separated URLs of external replicas, which backfills wait for.',
 );
 
+const SECRET_SOURCE = 'exactly one of secret with key, from, file';
+const { value: _literal, ...secretShape } = sourceShape;
+
+/** The source of a value that must not stand in the file, which plans and differences show. */
+export const secretSource = z
+  .strictObject(secretShape, { error: SECRET_SOURCE })
+  .refine(hasOneSource, { error: SECRET_SOURCE })
+  .meta({ oneOf: [...['from', 'file'].map(withoutKey), withKey] });
+
 export type EnvSource = z.output<typeof envSource>;

@@ -39,9 +39,11 @@ export function renderStatus(reported: AppStatus, now: number, paint: Paint): st
     ...summary.map((one, index) =>
       paint(one.severity === 'failing' ? 'red' : 'yellow', problemText(one, index, MOST_SYMPTOMS)),
     ),
+    ...renderMaintenance(status, now, paint),
     '',
     ...componentsOf(status).flatMap((component) => renderComponent(component, summary, paint)),
     ...renderNoBackup(status, paint),
+    ...renderNotify(status, paint),
     ...status.services.flatMap((service) => renderService(service, now, paint)),
     ...renderJobs(status.jobs ?? [], now, paint),
     ...renderRedundancy(status, paint),
@@ -63,6 +65,20 @@ function renderComponent(component: Component, summary: readonly Problem[], pain
     ),
     ...(contract === undefined ? [] : [renderContract(contract, paint)]),
   ];
+}
+
+function renderMaintenance({ maintenance }: AppStatus, now: number, paint: Paint): string[] {
+  if (maintenance === undefined) return [];
+  const { since, pending } = maintenance;
+  const effect = pending.length === 0 ? 'users get the maintenance page' : pending.join('; ');
+  const text = `maintenance is on for ${duration(Math.max(0, now - since))}: ${effect}. To end it: holdfast maintenance off`;
+  return [paint('yellow', `  ${text}`)];
+}
+
+function renderNotify({ notify: { problem } = {} }: AppStatus, paint: Paint): string[] {
+  return problem === undefined
+    ? []
+    : [part({ name: 'notify', state: 'failing', text: 'see: holdfast notify test', problem }, paint)];
 }
 
 function renderAcknowledged(status: AppStatus, paint: Paint): string[] {
@@ -122,10 +138,14 @@ function renderContract({ state, files, reason }: ContractStatus, paint: Paint):
 function renderService(service: ServiceStatus, now: number, paint: Paint): string[] {
   const kind = service.stateful ? `stateful, epoch ${service.epoch ?? 0}` : 'stateless';
   const state = service.ready >= service.wanted ? 'ready' : 'changing';
+  const summary =
+    service.held === undefined
+      ? `${paintState(state, paint)}  ${service.ready} of ${service.wanted} ready, ${kind}`
+      : `${paint('yellow', 'held')}  because ${service.held}`;
   const width = Math.max(12, ...service.instances.map(({ id }) => id.length + 2));
   return [
     '',
-    `${paint('bold', service.name.padEnd(12))} ${paintState(state, paint)}  ${service.ready} of ${service.wanted} ready, ${kind}`,
+    `${paint('bold', service.name.padEnd(12))} ${summary}`,
     ...[...renderLoss(service, now), ...renderCopies(service)].map((line) => paint('yellow', line)),
     ...service.instances.map((instance) => renderInstance(instance, { now, paint, width })),
   ];

@@ -2,18 +2,23 @@
  * Reads and changes an application through its App resource: the status is read from it, and overrides are written to
  * its annotations. While the API server is unreachable, the last known status is returned.
  */
+import { randomUUID } from 'node:crypto';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
-import { UserError } from '../../base/errors.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { ApplicationControl, AppStatus } from '../../controller/control.ts';
 import { KubeUnreachable } from '../../kube/kube-error.ts';
+import { ANNOTATIONS } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
 import {
+  maintenanceAnnotations,
   restartAnnotations,
   scaleAnnotations,
   rolloutAnnotations,
 } from '../../platform/kubernetes/state/overrides.ts';
+import type { NotifyTest } from '../../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import {
@@ -30,6 +35,8 @@ import type { RolloutRequests } from '../../scaling/rollout-request.ts';
 
 /** The polling interval for an App, in ms. */
 export const PACE = 400;
+/** How long the controller may take to report a test of the notifications, in ms. */
+const TEST_TIMEOUT = 90_000;
 
 export class ClusterControl implements ApplicationControl {
   readonly pace = PACE;
@@ -92,6 +99,31 @@ export class ClusterControl implements ApplicationControl {
       changeable(object);
       return { annotations: rolloutAnnotations(object, requests) };
     });
+  }
+
+  async setMaintenance(isOn: boolean): Promise<void> {
+    await changeApp(this.#app.client, this.#app.ref, (object) => {
+      changeable(object);
+      return { annotations: maintenanceAnnotations(object, isOn, { now: Date.now(), token: randomUUID }) };
+    });
+  }
+
+  /** The controller's pod sends it, so the test covers its permissions and its network. */
+  async testNotify(signal?: AbortSignal): Promise<NotifyTest> {
+    const { client, ref } = this.#app;
+    const id = randomUUID();
+    const request = (value: string | null): Promise<unknown> =>
+      changeApp(client, ref, () => ({ annotations: { [ANNOTATIONS.notifyTest]: value } }));
+    await request(id);
+    const result = await pollUntil(
+      async () => {
+        const { test } = (await this.status()).notify ?? {};
+        return test?.id === id && test;
+      },
+      { interval: PACE, timeout: TEST_TIMEOUT, signal },
+    ).finally(() => request(null));
+    if (result !== undefined) return result;
+    throw new OperationError('the controller has not reported a result. See: holdfast doctor --context NAME');
   }
 
   async migrate(): Promise<AppStatus> {

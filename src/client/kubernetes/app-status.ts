@@ -100,11 +100,11 @@ export function stillPending({ services }: Status, pending: PendingOverrides): P
 }
 
 function isUnseen(
-  { name, wanted, instances }: ServiceStatus,
+  { name, wanted, held, instances }: ServiceStatus,
   { counts, replaced }: PendingOverrides,
 ): boolean {
   const count = counts?.[name];
-  if (count !== undefined && count !== wanted) return true;
+  if (count !== undefined && count !== wanted && held === undefined) return true;
   const old = replaced?.[name] ?? [];
   return instances.some(
     (one) => old.includes(podUidOf(one)) && one.state !== 'leaving' && one.state !== 'dead',

@@ -7,6 +7,7 @@ import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import type { History, RestoreEvent } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
+import type { NotifyTest } from '../../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type {
   AppClient,
@@ -75,6 +76,14 @@ export class KubernetesClient implements AppClient {
 
   async steerRollouts(requests: RolloutRequests): Promise<void> {
     await (await this.#appControl()).steerRollouts(requests);
+  }
+
+  async setMaintenance(isOn: boolean): Promise<void> {
+    await (await this.#appControl()).setMaintenance(isOn);
+  }
+
+  async testNotify(): Promise<NotifyTest> {
+    return (await this.#appControl()).testNotify(this.#target.interrupted);
   }
 
   async migrate(): Promise<AppStatus> {

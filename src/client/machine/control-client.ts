@@ -44,6 +44,8 @@ const CHANGES = [
   'scale',
   'restart',
   'steerRollouts',
+  'setMaintenance',
+  'testNotify',
   'migrate',
   'apply',
   'preview',

@@ -7,6 +7,7 @@ import type { History, RestoreEvent } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { controlSocket } from '../../platform/machine/state/state-folder.ts';
+import type { NotifyTest } from '../../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type {
   AppClient,
@@ -66,6 +67,14 @@ export class MachineClient implements AppClient {
 
   steerRollouts(requests: RolloutRequests): Promise<unknown> {
     return this.#request((control) => control.steerRollouts(requests));
+  }
+
+  setMaintenance(isOn: boolean): Promise<unknown> {
+    return this.#request((control) => control.setMaintenance(isOn));
+  }
+
+  testNotify(): Promise<NotifyTest> {
+    return this.#request((control) => control.testNotify());
   }
 
   migrate(): Promise<AppStatus | undefined> {

@@ -9,6 +9,8 @@ export function shellVariables(app: App): string[] {
   const sources = [
     ...app.services.flatMap((service) => Object.values(service.env)),
     ...(app.database?.topology === 'external' ? [app.database.url, app.database.replicas] : []),
+    app.notify?.webhook,
+    app.notify?.heartbeat,
   ];
   const cloud = cloudVariables(app.backup?.to).filter((name) => name !== 'HOME');
   return [

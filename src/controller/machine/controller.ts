@@ -79,6 +79,9 @@ class Pause {
 export class Controller<P extends ResolvedApp> {
   readonly store: DesiredStore<P>;
   readonly reconciles = new ReconcileCounts();
+  /** Called after each reconciliation that has observed the application. */
+  afterRound: (() => void) | undefined;
+  notifyStatus: AppStatus['notify'];
   readonly #platform: Platform<P>;
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
   readonly #pause = new Pause();
@@ -146,7 +149,7 @@ export class Controller<P extends ResolvedApp> {
     return {
       ...status,
       release: shortDigest(JSON.stringify([app, restarts, migrationSet])),
-      ...defined({ problem }),
+      ...defined({ problem, notify: app.notify && this.notifyStatus }),
     };
   }
 
@@ -218,7 +221,7 @@ export class Controller<P extends ResolvedApp> {
       if (desired !== undefined) await this.#planAndBegin(desired);
     } catch (error) {
       this.reconciles.addError();
-      this.#emit('application', 'problem', messageOf(error));
+      this.report('application', 'problem', messageOf(error));
     }
     this.reconciles.add(performance.now() - started);
     for (const resolve of waiters) resolve();
@@ -249,12 +252,13 @@ export class Controller<P extends ResolvedApp> {
     for (const step of round.steps)
       if (step.kind === 'scale-service') this.#scale(step);
       else this.#begin(step, desired, round.observed);
+    this.afterRound?.();
   }
 
   /** The reconciliation does not wait for this, because it may be queued behind the slow preparation of a new file. */
   #scale(step: ScaleStep): void {
     const { service, count } = step;
-    this.#emit(service, 'step', describeStep(step));
+    this.report(service, 'step', describeStep(step));
     void this.store.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
   }
 
@@ -263,7 +267,7 @@ export class Controller<P extends ResolvedApp> {
     if (step.kind === 'migrate' && desired.latest !== this.store.desired?.latest) return;
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
-    this.#emit(part, 'step', describeStep(step));
+    this.report(part, 'step', describeStep(step));
     this.#atWork.begin(part, () => this.#apply(step, desired, observed));
   }
 
@@ -280,12 +284,12 @@ export class Controller<P extends ResolvedApp> {
 
   async #failed(part: string, error: unknown): Promise<void> {
     this.reconciles.addError();
-    this.#emit(part, 'problem', messageOf(error));
+    this.report(part, 'problem', messageOf(error));
     if (!(error instanceof ResolvedAppOutdated)) return;
-    await this.store.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
+    await this.store.renew().catch((cause: unknown) => this.report(part, 'problem', messageOf(cause)));
   }
 
-  #emit(part: string, kind: ControllerEvent['kind'], text: string): void {
+  report(part: string, kind: ControllerEvent['kind'], text: string): void {
     this.#notify({ at: Date.now(), part, kind, text });
   }
 

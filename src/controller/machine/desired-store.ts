@@ -15,7 +15,13 @@ import type {
   ResolvedApp,
 } from '../../platform/platform.ts';
 import { requireSiteKey } from '../../backup/site/spec-checks.ts';
-import { nextState, releaseStateOf, type ReleaseState, type ReleaseStep } from '../../release/state.ts';
+import {
+  nextMaintenance,
+  nextState,
+  releaseStateOf,
+  type ReleaseState,
+  type ReleaseStep,
+} from '../../release/state.ts';
 import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
@@ -151,6 +157,16 @@ export class DesiredStore<P extends ResolvedApp> {
     await this.#inTurn(() =>
       this.#save(this.#state, { rolloutRequests: { ...this.#overrides.rolloutRequests, ...requests } }),
     );
+  }
+
+  async setMaintenance(isOn: boolean): Promise<void> {
+    await this.#inTurn(() => {
+      const maintenance = nextMaintenance(this.#state.maintenance, isOn, {
+        now: Date.now(),
+        token: randomUUID,
+      });
+      return this.#save({ ...this.#state, maintenance }, {});
+    });
   }
 
   /** A version that was rolled back is tried again once its file, its values or its code have changed. */

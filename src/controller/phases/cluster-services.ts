@@ -11,6 +11,7 @@ import type {
   RolloutObservation,
 } from '../../platform/observation.ts';
 import type { ObjectStep } from '../../platform/step.ts';
+import { isHeld } from '../../release/serving.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
@@ -71,8 +72,10 @@ function usersOf({ session, users }: InstanceObservation): number | undefined {
 }
 
 /** Returns the dependency for which changes to a service's objects wait. Kubernetes itself restarts pods in any order. */
-function heldFor(service: Service, { observed }: PhaseInput): string | undefined {
-  const awaited = awaitedService(service, observed);
+function heldFor(service: Service, input: PhaseInput): string | undefined {
+  const { observed } = input;
+  // A worker must stop for maintenance even if what it depends on is down.
+  const awaited = isHeld(service, input.desired) ? undefined : awaitedService(service, input);
   const isChanging = ({ part, state }: ObjectObservation): boolean =>
     part === service.name && state !== 'as-wanted';
   return awaited !== undefined && observed.objects?.some(isChanging) === true ? awaited : undefined;

@@ -3,7 +3,7 @@
  * known good one. If one of them does not become ready, or is worse than its old version, the whole release is rolled back.
  */
 import type { Service } from '../../app/model.ts';
-import { keepsOld, servingOf } from '../../release/serving.ts';
+import { isHeld, keepsOld, servingOf } from '../../release/serving.ts';
 import { sourceOf, type ReleaseStep } from '../../release/state.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { progressOf } from '../progress.ts';
@@ -24,7 +24,8 @@ function outcomeOf(input: PhaseInput): ReleaseStep | undefined {
   const serving = servingOf(input.desired);
   const changed = changedServices(input).map((service) => ({
     name: service.name,
-    ...(isUpToDate(service.name, input.observed)
+    // A worker that maintenance holds is judged once it runs.
+    ...(isUpToDate(service.name, input.observed) && !isHeld(service, serving)
       ? progressOf(service, input)
       : { state: 'changing', problem: undefined }),
   }));

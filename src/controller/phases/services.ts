@@ -192,7 +192,7 @@ function lackingPart(service: Service, input: PhaseInput): string | undefined {
   if (lacksLedger(input)) return 'the ledger';
   // A dependency can be reached only once the proxy knows its instance.
   const isUnreachable = service.dependsOn !== undefined && (serviceProxy?.state ?? 'ready') !== 'ready';
-  return awaitedService(service, input.observed) ?? (isUnreachable ? 'the service proxy' : undefined);
+  return awaitedService(service, input) ?? (isUnreachable ? 'the service proxy' : undefined);
 }
 
 /** A failing ledger does not keep instances from using the database. */

@@ -1,9 +1,11 @@
 /** Lists what is wrong with an application, for `status`, `deploy`, the App's conditions, the dashboard and drills. Pure. */
+import { jobId } from '../../app/jobs/job-id.ts';
 import { counted, duration, firstLine } from '../../base/format.ts';
 import { fullVolume } from '../../database/storage/volume-warning.ts';
 import { isFailedState } from '../../platform/components.ts';
 import type { JobStatus } from '../../platform/job-status.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+import { hasExpiryWarning } from '../../routing/router/certificate.ts';
 import { comparisonCondition } from '../comparison-condition.ts';
 import type { AppStatus } from '../control.ts';
 import { withNextStep } from './next-step.ts';
@@ -20,12 +22,15 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...(status.silentNodes ?? []).flatMap(ofNode),
     ...(['database', 'router', 'ledger'] as const).flatMap((name) => ofComponent(name, status)),
     ...(status.database.members ?? []).flatMap((member) => ofMember(member, status.database)),
+    ...ofFailover(status.database),
     ...ofComparison(status.database),
     ...ofRefusedPods(status),
     ...ofMigrations(status),
     ...status.services.flatMap((service) => ofService(service, now)),
     ...(status.jobs ?? []).flatMap(ofJob),
     ...ofBackup(status),
+    ...ofMaintenance(status),
+    ...warning('notify', status.notify?.problem, 'notify test'),
     ...(status.redundancy ?? []).flatMap((text) => warning(status.name, text, 'status')),
   ]);
   const waits = ofWaits(status, found.filter(affectsReadiness));
@@ -59,7 +64,25 @@ function problem(
 }
 
 function warning(part: string, reason = '', command = `logs ${part}`): Symptom[] {
-  return problem(isStanding(reason) ? 'standing' : 'warning', part, reason, { severity: 'warning', command });
+  return problem(kindOfWarning(part, reason), part, reason, { severity: 'warning', command });
+}
+
+/** Agents and routers report their warnings as text. */
+function kindOfWarning(part: string, reason: string): Kind {
+  if (isStanding(reason)) return 'standing';
+  if (/\bvolume is \d+ % full/.test(reason)) return 'disk';
+  return part === 'router' && hasExpiryWarning(reason) ? 'certificate' : 'warning';
+}
+
+function ofMaintenance({ name, maintenance }: AppStatus): Symptom[] {
+  const reason = maintenance && 'maintenance is on, so users get its page, and workers and jobs are held';
+  return problem('maintenance', name, reason, { severity: 'warning', command: 'maintenance off' });
+}
+
+function ofFailover({ failedOverFrom: from, members = [] }: AppStatus['database']): Symptom[] {
+  const to = members.find(({ id, role }) => role === 'primary' && id !== from)?.id ?? 'another server';
+  const reason = from && `the primary ${from} failed, and ${to} has taken over`;
+  return problem('failover', 'database', reason, { severity: 'warning', command: 'database status' });
 }
 
 /** The `Stalled` condition may repeat the problem of the database, a refused pod or a migration, with advice added. */
@@ -206,7 +229,10 @@ function severityOf({
 
 function ofJob({ name, last, running }: JobStatus): Symptom[] {
   const failure = last?.succeeded === false ? `its last run failed: ${last.outcome}` : undefined;
-  return warning(name, running?.problem ?? failure);
+  return problem('job', name, running?.problem ?? failure, {
+    severity: 'warning',
+    command: `logs ${jobId(name)}`,
+  });
 }
 
 /** The waits keep the order of the plan's phases, in which each depends on those before it. */

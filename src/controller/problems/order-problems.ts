@@ -17,6 +17,11 @@ export const KINDS = [
   'backup',
   'contract',
   'wait',
+  'failover',
+  'disk',
+  'certificate',
+  'job',
+  'maintenance',
   'warning',
   'standing',
 ] as const;
@@ -90,7 +95,13 @@ export function isFault({ kind }: Symptom): boolean {
   return KINDS.indexOf(kind) < KINDS.indexOf('wait');
 }
 
-const BESIDE_READINESS: readonly Kind[] = ['node', 'divergence', 'backup', 'contract', 'warning', 'standing'];
+const BESIDE_READINESS: readonly Kind[] = [
+  'node',
+  'divergence',
+  'backup',
+  'contract',
+  ...KINDS.slice(KINDS.indexOf('wait') + 1),
+];
 
 /** Whether it can be the reason why an application is not ready. */
 export function affectsReadiness({ kind }: Symptom): boolean {

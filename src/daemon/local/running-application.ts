@@ -24,6 +24,7 @@ import type { ControllerLock } from '../../platform/machine/state/lock.ts';
 import { controlSocket, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { MetricsListener } from './metrics-listener.ts';
+import { notifyAfterRounds } from './notify-after-rounds.ts';
 
 /** The polling interval that clients should use, in ms. */
 const PACE = 80;
@@ -167,6 +168,8 @@ function controlOf(
     scale: (counts) => statusAfter(controller.store.scale(counts)),
     restart: (service, isRelease) => statusAfter(controller.store.restart(service, isRelease)),
     steerRollouts: (requests) => statusAfter(controller.store.steerRollouts(requests)),
+    setMaintenance: (isOn) => statusAfter(controller.store.setMaintenance(isOn)),
+    testNotify: notifyAfterRounds(controller, { platform, setup }, stopping),
     migrate: () => statusAfter(wantFile()),
     apply: (shell, options) => statusAfter(wantFile(shell, options)),
     async preview(shell) {

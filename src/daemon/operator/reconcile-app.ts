@@ -32,6 +32,7 @@ import { componentOfStep, describeStep, type ClusterStep } from '../../platform/
 import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { ReleaseStep } from '../../release/state.ts';
+import type { AppNotifications } from './app-notifications.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;
@@ -59,6 +60,7 @@ export interface ReconcileContext {
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly primaries?: PerApp<LastPrimary> | undefined;
+  readonly notifications?: AppNotifications | undefined;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly loadLooks: PerApp<LoadSampler>;
@@ -107,6 +109,7 @@ export async function reconcileApp(
       done: (step) => done.push(step),
     });
     if (!mayAct()) return undefined;
+    result = withNotifications(object, result, context);
     await report(object, result, paused, context);
   } finally {
     // Events are written even after a conflict, because the next reconciliation finds the step done and would not
@@ -126,7 +129,17 @@ function forget(key: string, context: ReconcileContext): void {
   const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
   context.canaries.forget(key);
+  context.notifications?.forget(key);
   context.primaries?.forget(key);
+}
+
+function withNotifications(
+  object: AppObject,
+  result: ReconcileResult,
+  { notifications }: ReconcileContext,
+): ReconcileResult {
+  const notify = notifications?.observe(object, result.notify, result);
+  return notify && result.status ? { ...result, status: { ...result.status, notify } } : result;
 }
 
 /** Returns the time until instances and routers must be polled for sessions, load and canaries, which no watch reports, in ms. */
@@ -152,8 +165,14 @@ function requeueAfter(result: ReconcileResult): number {
   const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
   if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
   if (instances.some(({ state }) => state === 'starting' || state === 'unready')) return UNREADY_INTERVAL;
-  // No watch event announces a new certificate in a Secret, or that the backup pod has stopped reporting.
-  const unwatched = [result.problem, result.status?.router.problem, result.backup];
+  // No watch event announces a new certificate in a Secret, that the backup pod has stopped reporting, or that a notification is due.
+  const unwatched = [
+    result.problem,
+    result.status?.router.problem,
+    result.notify,
+    result.database?.failedOverFrom,
+    result.backup,
+  ];
   if (unwatched.some((found) => found !== undefined)) return PROBLEM_INTERVAL;
   return result.denied === undefined ? RESYNC : DENIED_INTERVAL;
 }

@@ -23,6 +23,7 @@ import { PerApp } from '../../platform/kubernetes/per-app.ts';
 import { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
 import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
 import { LoadSampler } from '../../scaling/load-sampler.ts';
+import { AppNotifications } from './app-notifications.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
 import { CanaryWatch } from '../../controller/canary/watch.ts';
@@ -113,6 +114,7 @@ async function reconcileAll(
   const kept = {
     ...context,
     sessions,
+    notifications: new AppNotifications({ ...context, mayAct, wake: (key) => queue.add(key) }),
     confirmed: new ConfirmedRouters(),
     databaseTurns: new DatabaseUpgradeQueue((key) => queue.add(key)),
     agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),

@@ -49,6 +49,7 @@ function routerSpec(
     ...defined({ redirects: structure.redirects, rateLimits: structure.rateLimits }),
     ...defined({ accessLog: structure.accessLog, replica: structure.replica }),
     ...defined({ maxHeaderSize: structure.maxHeaderSize, retryReads: structure.retryReads }),
+    ...defined({ maintenance: structure.maintenance, unavailablePage: structure.unavailablePage }),
     ownNames: routerNames(settings.app, settings.namespace),
     sockets: {
       runtime: runtimeSocket(settings),

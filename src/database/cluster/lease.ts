@@ -65,6 +65,8 @@ const leaseSchema = z.object({
     .readonly()
     .default([]),
   timeouts: z.object({ base: z.number(), current: z.number(), failovers: z.int() }).nullable().default(null),
+  /** The last unplanned change of the primary, with the new one's time in ms since the epoch. It is only reported, and decides nothing. */
+  failover: z.object({ from: z.string(), at: z.number() }).nullable().catch(null),
   /** The standby's apply lag, in seconds. */
   lag: z.number().default(0),
   /** What the last requested switchover is waiting for, or why it was abandoned. */
@@ -128,6 +130,21 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
     activity: 'busy',
   } as const;
   return { primary, epoch, state: 'promoting', ...cleared };
+}
+
+/** Returns the change that records a failover, unless the primary has stepped down for a switchover. */
+export function failoverOf({ primary, state, wanted }: DatabaseLease, now: number): LeaseChange {
+  const isPlanned = state === 'released' && wanted !== null;
+  return primary === null || isPlanned ? {} : { failover: { from: primary, at: now } };
+}
+
+/** How long a failover is reported, in ms. It outlasts the replacement of a controller that was lost with the primary. */
+const FAILOVER_REPORTED_FOR = 180_000;
+
+/** Returns the primary that has failed, if that was a short time ago. */
+export function failedOverFrom(lease: DatabaseLease | undefined, now: number): string | undefined {
+  const { from, at = -Infinity } = lease?.failover ?? {};
+  return Math.abs(now - at) < FAILOVER_REPORTED_FOR ? from : undefined;
 }
 
 /**

@@ -11,7 +11,7 @@ import { migratorUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
-import { claimOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
+import { claimOf, failoverOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import { isFatal } from '../server-error.ts';
@@ -210,7 +210,12 @@ export class WriterRole {
     const { epoch, primary, history } = lease;
     const { keeper, self, log } = this.#deps;
     // A lease that was lost needs a new history.
-    const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
+    const next = {
+      ...claimOf(self.id, epoch + 1),
+      ...failoverOf(lease, Date.now()),
+      history: history ?? randomUUID(),
+      ...backoff,
+    };
     if (await keeper.change(next, { epoch }))
       log(`takes over as the primary from ${primary ?? 'no other member'}`);
     this.#missingSince = undefined;

@@ -4,7 +4,7 @@
  */
 import type { ReplicationDependencies } from './dependencies.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
-import { claimOf, isStandby, type DatabaseLease } from '../cluster/lease.ts';
+import { claimOf, failoverOf, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { RunningServer } from '../cluster/member.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import { sequenceOf } from './gtid.ts';
@@ -102,7 +102,13 @@ export class StandbyRole {
     const why = await this.#whyGone(keeper.lease ?? lease);
     if (why === undefined) return false;
     const backoff = why === 'timeout' ? keeper.backoff() : {};
-    const claim = { ...claimOf(self.id, lease.epoch + 1), alone: false, position, ...backoff };
+    const claim = {
+      ...claimOf(self.id, lease.epoch + 1),
+      ...failoverOf(lease, Date.now()),
+      alone: false,
+      position,
+      ...backoff,
+    };
     const isDone = await keeper.change(claim, lease);
     if (isDone) log(`takes over as the primary from ${lease.primary ?? 'no other member'} at ${position}`);
     return isDone;

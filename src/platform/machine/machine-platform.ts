@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../base/defined.ts';
-import type { App } from '../../app/model.ts';
+import type { SecretSource, App } from '../../app/model.ts';
 import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
@@ -33,6 +33,7 @@ import { scopeOf, type StateFolder } from './state/state-folder.ts';
 import { TableFiles } from './routing/table-files.ts';
 import { ownerOfProcess } from './processes/process-owner.ts';
 import { changedCode } from './instances/changed-code.ts';
+import { resolveSource } from './instances/environment.ts';
 
 export interface MachinePlatformOptions {
   /** The folder of `holdfast.yaml`, where instances run. */
@@ -119,6 +120,11 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   /** Like `useShell`, but only for `work`. Anything else that is resolved at the same time or later is not affected. */
   tryShell<Result>(shell: Readonly<Record<string, string>>, work: () => Result): Result {
     return this.#triedShell.run({ ...this.#shell, ...shell }, work);
+  }
+
+  /** @throws UserError for a value that is not available */
+  readValue(source: SecretSource, where: string): Promise<string> {
+    return resolveSource(source, where, { ...this.#context, shell: this.#shell });
   }
 
   /** Retries every process that has failed without waiting for its backoff, because the user has fixed something. */

@@ -6,7 +6,9 @@ import { existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { listeningServices } from '../../app/listening-services.ts';
+import { withPageText } from '../../app/maintenance-page.ts';
 import type { App } from '../../app/model.ts';
+import { notifyUrl } from '../../app/notify-url.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { tlsSecrets } from '../../app/tls-secrets.ts';
 import { defined } from '../../base/defined.ts';
@@ -31,7 +33,7 @@ import { machinePreflight } from './database/machine-preflight.ts';
 import { memberFolder } from './database/member-processes.ts';
 import { migrationCommand, type MigrationCommand } from './database/migration-command.ts';
 import { resolveDatabase } from './database/resolve-database.ts';
-import type { MachineContext } from './instances/environment.ts';
+import { resolveSource, type MachineContext } from './instances/environment.ts';
 import { serviceEnvironment } from './instances/service-environment.ts';
 import { workingFolder } from './instances/working-folder.ts';
 import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
@@ -81,7 +83,8 @@ export interface ResolveAppInput {
 
 /** @throws UserError when the file refers to something that the machine lacks */
 export async function resolveMachineApp(preparation: ResolveAppInput): Promise<MachineResolvedApp> {
-  const { app, restarts, context } = preparation;
+  const { restarts, context } = preparation;
+  const app = await withPageText(preparation.app, context.folder);
   const searchPath = searchPathOf(preparation);
   requireCommands(app);
   if (preparation.standing === undefined) requireWorkingFolders(app, context.folder);
@@ -101,6 +104,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     await refuseEmptyStart(backup, context.state);
     await machinePreflight(app, context.state, searchPath);
     await requireSafeTables(app, context);
+    await requireNotifyUrls(app, context);
   }
   const ledger = await resolveLedger(preparation, migratorUrl);
   const listeners = await resolveListeners(app, preparation.ports, preparation.table);
@@ -153,6 +157,14 @@ function requireCommands(app: App): void {
       `services.${without.join(', services.')}: a service with only an image runs only on a cluster. ` +
         'Add `run`, the command that starts one instance on this machine.',
     );
+}
+
+/** They are read again for each message, so a changed secret applies at once. */
+async function requireNotifyUrls({ notify }: App, context: MachineContext): Promise<void> {
+  for (const [key, source] of Object.entries({ ...notify })) {
+    const where = `notify.${key}`;
+    notifyUrl(await resolveSource(source, where, context), where);
+  }
 }
 
 function requireWorkingFolders({ services }: App, folder: string): void {

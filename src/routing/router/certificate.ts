@@ -67,6 +67,11 @@ export function expiryWarning({ expires }: Certificate, now: number, secret?: st
   return `${which} expires on ${day}, in ${(left / DAY).toFixed(1)} days`;
 }
 
+/** Whether a text contains what `expiryWarning` returns. */
+export function hasExpiryWarning(text: string): boolean {
+  return /\bexpire[sd] on \d{4}-/.test(text);
+}
+
 function fits(certificate: X509Certificate, key: KeyObject): boolean {
   return orUndefined(() => certificate.checkPrivateKey(key)) ?? false;
 }

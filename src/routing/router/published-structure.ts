@@ -52,6 +52,10 @@ const publishedStructure = z.object({
   retryReads: z.boolean().optional(),
   /** See `RouterSpec`. */
   replica: z.object({ forwardTo: name.optional() }).optional(),
+  maintenance: z
+    .object({ page: z.string(), retryAfter: z.int(), allow: z.array(name).readonly(), token: name })
+    .optional(),
+  unavailablePage: z.string().optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),
   redirects: z

@@ -34,6 +34,8 @@ export interface CanaryFacts {
   readonly unready: string | undefined;
   /** Whether the new version writes sessions in a format that the old one cannot read. */
   readonly hasNewerSessions: boolean;
+  /** Whether maintenance keeps the users away, so that a step would end without having been judged. */
+  readonly isInMaintenance?: boolean;
 }
 
 export type Verdict =
@@ -66,7 +68,18 @@ export function verdictOf(facts: CanaryFacts): Verdict {
   if (canary.phase === 'preparing')
     return { kind: 'advance', to: { phase: 'starting', share: 0 }, reason: 'no user reaches it yet' };
   if (evidence === undefined) return wait('waits for the first sample');
-  return canary.phase === 'starting' ? afterStart(facts, evidence) : afterStep(facts, evidence);
+  return afterEvidence(facts, evidence);
+}
+
+function afterEvidence(facts: CanaryFacts, evidence: CanaryEvidence): Verdict {
+  return facts.canary.phase === 'starting'
+    ? afterStart(facts, evidence)
+    : (withoutUsers(facts) ?? afterStep(facts, evidence));
+}
+
+function withoutUsers(facts: CanaryFacts): Verdict | undefined {
+  if (facts.isInMaintenance !== true || requested(facts) !== undefined) return undefined;
+  return { kind: 'pause', reason: 'it has no users until maintenance is turned off' };
 }
 
 function requested({ canary, request }: CanaryFacts): RolloutRequest['action'] | undefined {

@@ -4,7 +4,8 @@
 import { dotenvClashes } from '../../../app/dotenv-clashes.ts';
 import { readTexts } from '../../../app/load.ts';
 import { locateApp } from '../../../app/locate.ts';
-import type { App, ExternalDatabase, Service, ValueSource } from '../../../app/model.ts';
+import { withPageText } from '../../../app/maintenance-page.ts';
+import type { App, Service, ValueSource } from '../../../app/model.ts';
 import { parseMergedApp } from '../../../app/parse.ts';
 import type { Target } from '../../app-client.ts';
 import { unavailableParts } from '../../../platform/kubernetes/objects/service-environment.ts';
@@ -38,7 +39,10 @@ export async function loadClusterFile({
   );
   // An edit of another environment must not be a change of this one.
   const { environments: _, ...spec } = data;
-  return { app, spec, folder };
+  if (app.maintenance?.pageFile === undefined) return { app, spec, folder };
+  const whole = await withPageText(app, folder);
+  const maintenance = { ...(spec['maintenance'] as object), page: { value: whole.maintenance?.page } };
+  return { app: whole, spec: { ...spec, maintenance }, folder };
 }
 
 /** The image usually has a copy of the folder's `.env`. With an external database a pod gets the URL only. */
@@ -47,21 +51,27 @@ export async function clusterDotenvClashes({ app, folder }: ClusterFile): Promis
 }
 
 /** Returns the problems in the order of the file's keys. Pure. */
-export function clusterProblems({ services, database }: App): ClusterProblem[] {
+export function clusterProblems({ services, database, notify = {} }: App): ClusterProblem[] {
   return [
     ...services.flatMap(serviceProblems),
     ...services.flatMap(stopSignalProblem),
     ...(database?.topology === 'external'
-      ? [...databaseProblems(database), ...services.flatMap(missingDatabaseParts)]
+      ? [
+          ...sourceProblems('database', { url: database.url, replicas: database.replicas }),
+          ...services.flatMap(missingDatabaseParts),
+        ]
       : []),
+    ...sourceProblems('notify', { ...notify }),
   ];
 }
 
-function databaseProblems(database: ExternalDatabase): ClusterProblem[] {
-  return (['url', 'replicas'] as const).flatMap((key) => {
-    const source = database[key];
+function sourceProblems(
+  parent: string,
+  sources: Readonly<Record<string, ValueSource | undefined>>,
+): ClusterProblem[] {
+  return Object.entries(sources).flatMap(([key, source]) => {
     const message = source && sourceProblem(source);
-    return message === undefined ? [] : [{ path: ['database', key], message }];
+    return message === undefined ? [] : [{ path: [parent, key], message }];
   });
 }
 

@@ -30,7 +30,7 @@ import {
   canaryDeployment,
   isScaledByLoad,
 } from './service-objects.ts';
-import { sideBySide, type Serving } from '../../../release/serving.ts';
+import { isHeld, sideBySide, type Serving } from '../../../release/serving.ts';
 
 /** The inputs of rendering other than the application itself. */
 export interface RenderContext extends PolicyContext {
@@ -143,6 +143,7 @@ export function userObjectsIn({ secret, configMap }: RenderContext): FindUserObj
 function inputOf(app: App, service: Service, context: RenderContext): ServiceInput {
   const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased, deleteData } = context;
   const files = migrationSource(app);
+  const held = isHeld(service, context.serving ?? {});
   const input: ServiceInput = {
     app,
     service,
@@ -151,8 +152,8 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     deleteData,
     ...defined({ ipv6, lacksZones, isBeingReleased }),
     hasCanary: (sideBySide(context.serving, service.name)?.counts.new ?? 0) > 0,
-    count: context.count(service),
-    isIdle: context.serving?.idle !== undefined,
+    count: held ? 0 : context.count(service),
+    isIdle: held || context.serving?.idle !== undefined,
     exists: context.deployed(service.name) !== undefined,
     hasSurge: ANNOTATIONS.surge in (context.deployed(service.name) ?? {}),
     revision: digest([

@@ -53,6 +53,10 @@ export const ANNOTATIONS = {
   restarts: 'holdfast.dev/restarts',
   /** On an App: the requests from `holdfast rollout`, as JSON. */
   rollout: 'holdfast.dev/rollout',
+  /** On an App: present while maintenance is on, as JSON. */
+  maintenance: 'holdfast.dev/maintenance',
+  /** On an App: the id of a request from `holdfast notify test`. */
+  notifyTest: 'holdfast.dev/notify-test',
   /** On an App: the hash of a migration command that must not run, because `rollback` has returned to its image. */
   migrated: 'holdfast.dev/migrated',
   /** On an App: the digest of the spec that `rollback` has returned to, which gets no canary. */

@@ -10,7 +10,7 @@ import type { PublishedStructure } from '../../../routing/router/published-struc
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 import { hasIngress, ingressPort } from './router-ingress.ts';
-import { structureWith, versionSplits, type Serving } from '../../../release/serving.ts';
+import { maintenanceRouting, structureWith, versionSplits, type Serving } from '../../../release/serving.ts';
 
 /** An idle application's routers know no service, so no stopping instance waits for its sticky sessions. */
 export function routingStructure(app: App, namespace: string, serving?: Serving): PublishedStructure {
@@ -34,6 +34,7 @@ function ownStructure(app: App, namespace: string, serving?: Serving): Published
     ...proxied,
     routes,
     ...rules,
+    ...maintenanceRouting(app, serving),
     backends: backendsOf(app, versionSplits(app, serving)),
   };
   // A new readiness path does not justify a reload, because a 404 from the old path shows just as well that an instance

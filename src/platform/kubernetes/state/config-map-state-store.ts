@@ -17,7 +17,7 @@ import { encodeStateData, stateEntryValue } from './state-encoding.ts';
 import type { Canaries } from '../../../scaling/canary/canary.ts';
 import { rolloutRequestsSchema } from '../../rollout-status.ts';
 import { unlessEmpty } from '../../../app/to-service.ts';
-import type { ReplicaSiteRole } from '../../../release/state.ts';
+import type { Maintenance, ReplicaSiteRole } from '../../../release/state.ts';
 import type { RolloutRequests } from '../../../scaling/rollout-request.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
@@ -73,6 +73,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
         canaries: canariesIn(memory),
         replicaSite: replicaIn(memory),
         rolloutRequests: rolloutRequestsOf(object),
+        maintenance: maintenanceOf(object),
       }),
       scale: scaleOf(object, [this.#input.desired, active]),
       restarts: restartsOf(object),
@@ -198,6 +199,13 @@ export function rolloutRequestsOf({ metadata }: AppObject): RolloutRequests | un
   return unlessEmpty(
     rolloutRequestsSchema.safeParse(mapIn(metadata.annotations?.[ANNOTATIONS.rollout])).data,
   );
+}
+
+/** The token becomes part of the routers' configuration, so an annotation that was edited by hand is checked. */
+export function maintenanceOf({ metadata }: AppObject): Maintenance | undefined {
+  const { since, token } = mapIn(metadata.annotations?.[ANNOTATIONS.maintenance]);
+  const isValid = typeof since === 'number' && typeof token === 'string' && /^[\w-]{16,64}$/.test(token);
+  return isValid ? { since: Math.trunc(since), token } : undefined;
 }
 
 function isRelease(value: unknown): value is PastRelease {

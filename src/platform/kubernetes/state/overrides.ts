@@ -1,10 +1,17 @@
 /** Builds the App annotations that hold manual overrides from `scale`, `restart` and `rollout`. Pure. */
 import type { App } from '../../../app/model.ts';
 import { requireService, requireWithinBounds } from '../../../scaling/override-checks.ts';
-import { restartsOf, scaleOf, type ScaleOverride, rolloutRequestsOf } from './config-map-state-store.ts';
+import {
+  maintenanceOf,
+  restartsOf,
+  scaleOf,
+  type ScaleOverride,
+  rolloutRequestsOf,
+} from './config-map-state-store.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';
 import type { RolloutRequests } from '../../../scaling/rollout-request.ts';
+import { nextMaintenance } from '../../../release/state.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 
@@ -34,4 +41,13 @@ export function restartAnnotations(object: AppObject, app: App, service: string)
 
 export function rolloutAnnotations(object: AppObject, requests: RolloutRequests): Annotations {
   return { [ANNOTATIONS.rollout]: JSON.stringify({ ...rolloutRequestsOf(object), ...requests }) };
+}
+
+export function maintenanceAnnotations(
+  object: AppObject,
+  isOn: boolean,
+  context: Parameters<typeof nextMaintenance>[2],
+): Readonly<Record<string, string | null>> {
+  const next = nextMaintenance(maintenanceOf(object), isOn, context);
+  return { [ANNOTATIONS.maintenance]: next === undefined ? null : JSON.stringify(next) };
 }

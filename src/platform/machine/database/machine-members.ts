@@ -15,7 +15,12 @@ import { MemberClient } from '../../../database/agent/member-client.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
-import { awaitsChoice, topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import {
+  awaitsChoice,
+  failedOverFrom,
+  topologyOf,
+  type DatabaseLease,
+} from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
 import { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
@@ -86,7 +91,7 @@ export class MachineMembers {
     // Without a primary, a replica's problem is the likely cause.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
     return {
-      ...defined({ comparison: comparisonStatus(lease) }),
+      ...defined({ comparison: comparisonStatus(lease), failedOverFrom: failedOverFrom(lease, Date.now()) }),
       ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
       ...databaseOf(members),
       ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),

@@ -9,7 +9,7 @@ import type { RouterSpec, ServerSpec } from '../../../routing/router/config/rout
 import type { InstanceObservation } from '../../observation.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
-import { versionSplits } from '../../../release/serving.ts';
+import { maintenanceRouting, versionSplits } from '../../../release/serving.ts';
 
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<
@@ -39,6 +39,7 @@ export function routerSpec(
       retryReads,
       replica: serving?.idle,
     }),
+    ...maintenanceRouting(app, serving),
     trustedHeaders: proxyHeaders(app.router, false),
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),

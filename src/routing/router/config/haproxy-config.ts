@@ -22,6 +22,7 @@ import { GRPC_SCRIPT_LINE } from './grpc-status.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
+import { maintenanceLines, pageBytes, pageResponse } from './maintenance-lines.ts';
 import { PRIMARY_SITE, primarySiteSection } from './primary-site.ts';
 import { PRIVATE_PATH_LINES } from './private-paths.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
@@ -96,7 +97,7 @@ function globalSection(spec: RouterSpec): string[] {
     EXCLUSIVE_PORTS_LINE,
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
-    `  tune.bufsize ${maxHeaderSize + BUFFER_RESERVE}`,
+    `  tune.bufsize ${Math.max(maxHeaderSize, pageBytes(spec)) + BUFFER_RESERVE}`,
     ...sinceVersion('3.4', `  tune.bufsize.small ${SMALL_BUFFER}`),
     '  tune.http.maxhdr 500',
     `  description ${quoted(generation)}`,
@@ -131,6 +132,7 @@ function peersSection(spec: RouterSpec): string[] {
 function defaultsSection({
   fleet,
   isProxied = false,
+  unavailablePage,
   maxHeaderSize = MAX_HEADER_SIZE,
 }: RouterSpec): string[] {
   const unavailable = 'No instance can take this request now. Try again in a second.\n';
@@ -148,7 +150,9 @@ function defaultsSection({
     '  timeout server 10m',
     '  timeout tunnel 1h',
     `  http-error status 502 content-type text/plain string ${quoted(broken)}`,
-    `  http-error status 503 content-type text/plain string ${quoted(unavailable)} hdr Retry-After 1`,
+    unavailablePage === undefined
+      ? `  http-error status 503 content-type text/plain string ${quoted(unavailable)} hdr Retry-After 1`
+      : `  http-error ${pageResponse(unavailablePage, 1_000)}`,
     ...(fleet === undefined ? [] : DEAD_PEER_LINES),
     '',
   ];
@@ -194,6 +198,7 @@ function frontendSection(spec: RouterSpec): string[] {
     '  http-request add-header X-Forwarded-Proto http unless { req.fhdr(x-forwarded-proto) -m found }',
     // This header describes the instance's connection to the router, not the client's (RFC 9110, 7.6.1).
     '  http-response del-header Keep-Alive',
+    ...maintenanceLines(spec),
     ...rateLimitLines(spec),
     ...(spec.replica === undefined ? routeLines(spec) : [`  default_backend ${PRIMARY_SITE}`]),
     '',

@@ -26,6 +26,10 @@ export interface RouterSpec {
   readonly retryReads?: boolean;
   /** The site is a replica, so every request goes to the primary site's URL, or gets 503. */
   readonly replica?: { readonly forwardTo?: string | undefined };
+  /** Every request gets the page, except those of the team. */
+  readonly maintenance?: MaintenanceSpec;
+  /** The HTML of the 503 that a request gets when no instance can take it. The default is a line of text. */
+  readonly unavailablePage?: string;
   /** The paths of the Unix sockets, each at most 100 bytes long. */
   readonly sockets: RouterSockets;
   /**
@@ -41,6 +45,16 @@ export interface RouterSpec {
   /** The names under which services reach the router, besides `localhost` and IP addresses. */
   readonly ownNames?: readonly string[];
   readonly backends: readonly BackendSpec[];
+}
+
+export interface MaintenanceSpec {
+  readonly page: string;
+  /** In ms. */
+  readonly retryAfter: number;
+  /** The team's addresses and networks. */
+  readonly allow: readonly string[];
+  /** The secret of the bypass link and of its cookie. */
+  readonly token: string;
 }
 
 export interface TlsSpec {

@@ -1,0 +1,35 @@
+/** Says whether maintenance has taken effect, on both platforms. Pure. */
+import type { Status } from '../platform/status.ts';
+import { isHeld, servingOf, withServing } from '../release/serving.ts';
+import { bypassPath } from '../routing/router/config/maintenance-lines.ts';
+import type { PhaseInput } from './phase.ts';
+
+export function maintenanceStatus({
+  desired,
+  observed,
+}: Pick<PhaseInput, 'desired' | 'observed'>): Status['maintenance'] {
+  const serving = servingOf(desired);
+  if (serving.maintenance === undefined) return undefined;
+  const { latest, active = latest } = desired;
+  const { router, instances, jobs = [], rollouts } = observed;
+  const isRouted =
+    router.structure === withServing(active, serving).structure && (router.lacks ?? []).length === 0;
+  // A worker that the active version no longer has is known only by its lack of a port.
+  const running = instances.filter(({ port, state, mayRun }) => port === 0 && (state !== 'dead' || mayRun));
+  const starting = active.app.services.filter(
+    (service) => isHeld(service, serving) && (rollouts?.[service.name]?.replicas ?? 0) > 0,
+  );
+  const workers = new Set([...running.map(({ service }) => service), ...starting.map(({ name }) => name)]);
+  return {
+    since: serving.maintenance.since,
+    bypass: bypassPath(serving.maintenance.token),
+    pending: [
+      ...(isRouted ? [] : ['the router does not show the page yet']),
+      ...[...workers].map((name) => `the worker ${name} has not stopped yet`),
+      ...jobs.flatMap(({ name, running: run, isSuspended }) => {
+        if (run !== undefined) return [`the job ${name} is still running`];
+        return isSuspended === false ? [`the job ${name} is not suspended yet`] : [];
+      }),
+    ],
+  };
+}

@@ -1,0 +1,217 @@
+/**
+ * Sends one application's notifications, on both platforms. It acts only when it is given a fresh status, so a controller that hangs
+ * or cannot observe sends no heartbeat. A message is stored before it is sent, and removed once it was accepted.
+ */
+import * as z from 'zod';
+import type { Notify, SecretSource } from '../../app/model.ts';
+import { notifyUrl } from '../../app/notify-url.ts';
+import { restartDelay } from '../../base/backoff.ts';
+import { defined } from '../../base/defined.ts';
+import { messageOf as errorText } from '../../base/errors.ts';
+import type { LogLevel } from '../../base/log.ts';
+import { parseJson } from '../../base/or-undefined.ts';
+import type { NotifyStatus, NotifyTest } from '../../platform/status.ts';
+import type { AppStatus } from '../control.ts';
+import { concernsOf, type Concerns } from './concerns.ts';
+import { isWell, nextIncidents, NO_INCIDENTS, openSchema, type Incidents } from './incidents.ts';
+import { messageOf, messageSchema, testMessage, type Message, type Sender } from './message.ts';
+
+/** In ms. */
+const HEARTBEAT_INTERVAL = 60_000;
+const RETRY = { first: 5_000, most: 300_000 };
+/** A message that the receiver never accepts must not hold the others back for longer, in ms. */
+const GIVE_UP_AFTER = 86_400_000;
+const MOST_MESSAGES = 100;
+const KEYS = ['webhook', 'heartbeat'] as const;
+
+const storedSchema = z.object({
+  open: z.array(openSchema),
+  ended: z.record(z.string(), z.number()),
+  outbox: z.array(messageSchema),
+  test: z.object({ id: z.string(), ok: z.boolean(), results: z.array(z.string()) }).optional(),
+});
+
+export interface NotifierDependencies {
+  /** `save` must fail if another controller has written since `load`. */
+  readonly store: { load(): Promise<string | undefined>; save(text: string): Promise<void> };
+  /** Returns the value of a source. Its errors must not contain that value. */
+  readonly read: (source: SecretSource, where: string) => Promise<string>;
+  readonly call: (url: URL, message?: Message) => Promise<void>;
+  /** It is false once this controller no longer leads. */
+  readonly mayAct: () => boolean;
+  readonly log: (text: string, level: LogLevel) => void;
+  readonly now: () => number;
+}
+
+export interface NotifyFacts extends Omit<Sender, 'app'> {
+  readonly status: AppStatus;
+  readonly settings: Notify;
+  /** A staging copy has the original's URLs, and must not use them. */
+  readonly isCopy: boolean;
+  /** The id of a requested test. */
+  readonly test?: string | undefined;
+}
+
+interface State extends Incidents {
+  readonly outbox: readonly Message[];
+  readonly test?: NotifyTest | undefined;
+}
+
+const EMPTY: State = { ...NO_INCIDENTS, outbox: [] };
+
+interface Attempts {
+  failures: number;
+  nextAt: number;
+  problem?: string;
+}
+
+export class Notifier {
+  readonly #deps: NotifierDependencies;
+  readonly #attempts: Record<keyof Notify, Attempts> = {
+    webhook: { failures: 0, nextAt: 0 },
+    heartbeat: { failures: 0, nextAt: 0 },
+  };
+  #state: State | undefined;
+  #saved: string | undefined;
+  #storeProblem: string | undefined;
+  #work: Promise<void> | undefined;
+
+  constructor(deps: NotifierDependencies) {
+    this.#deps = deps;
+  }
+
+  get status(): NotifyStatus {
+    const problem = this.#storeProblem ?? this.#attempts.webhook.problem ?? this.#attempts.heartbeat.problem;
+    return defined({ problem, test: this.#state?.test });
+  }
+
+  /** Ignores the facts while it still works on earlier ones. It does not throw, and callers need not wait for it. */
+  observe(facts: NotifyFacts): Promise<void> {
+    return (this.#work ??= this.#handle(facts)
+      .catch((error: unknown) => {
+        // The stored state counts, whoever has written it.
+        this.#state = undefined;
+        const problem = `the state of the notifications cannot be stored: ${errorText(error)}`;
+        if (problem !== this.#storeProblem) this.#deps.log(problem, 'warn');
+        this.#storeProblem = problem;
+      })
+      .finally(() => (this.#work = undefined)));
+  }
+
+  async #handle(facts: NotifyFacts): Promise<void> {
+    const { status, settings, isCopy, test } = facts;
+    const concerns = concernsOf(status);
+    const before = (this.#state ??= await this.#load());
+    let state = await this.#save(
+      isCopy ? { ...EMPTY, test: before.test } : nextState(before, concerns, facts, this.#deps.now()),
+    );
+    const silence = (): string | undefined =>
+      whyNoHeartbeat(facts, isWell(state, concerns) && state.outbox.length === 0);
+    if (test !== undefined && test !== state.test?.id)
+      state = await this.#save({ ...state, test: await this.#test(test, facts, silence()) });
+    state = await this.#deliver(state, settings);
+    if (silence() === undefined && this.#isDue('heartbeat')) await this.#call('heartbeat', settings);
+    for (const key of KEYS) if (settings[key] === undefined) delete this.#attempts[key].problem;
+  }
+
+  /** Sends the messages in their order, up to the first that is not accepted. */
+  async #deliver(state: State, settings: Notify): Promise<State> {
+    const [message, ...outbox] = state.outbox;
+    if (message === undefined || !this.#isDue('webhook') || !(await this.#call('webhook', settings, message)))
+      return state;
+    this.#deps.log(
+      `reported the ${message.event === 'end' ? 'end' : 'beginning'} of a problem of ${message.problem?.part}`,
+      'info',
+    );
+    return this.#deliver(await this.#save({ ...state, outbox }), settings);
+  }
+
+  async #test(id: string, facts: NotifyFacts, silence: string | undefined): Promise<NotifyTest> {
+    const { settings, isCopy } = facts;
+    if (isCopy) return { id, ok: false, results: ['this is a staging copy, which sends nothing'] };
+    const keys = KEYS.filter((key) => settings[key] !== undefined);
+    const called = keys.filter((key) => key === 'webhook' || silence === undefined);
+    const message = testMessage(id, senderOf(facts), this.#deps.now());
+    const accepted = await Promise.all(
+      called.map((key) => this.#call(key, settings, key === 'webhook' ? message : undefined)),
+    );
+    const results = keys.map((key) =>
+      called.includes(key)
+        ? (this.#attempts[key].problem ?? `notify.${key}: the call was accepted`)
+        : `notify.${key}: not called, because ${silence}`,
+    );
+    return { id, ok: called.length > 0 && accepted.every(Boolean), results };
+  }
+
+  /** A clock that was set back must not postpone the next attempt. */
+  #isDue(key: keyof Notify): boolean {
+    const left = this.#attempts[key].nextAt - this.#deps.now();
+    return left <= 0 || left > RETRY.most;
+  }
+
+  /** @returns whether the receiver has accepted the call */
+  async #call(key: keyof Notify, settings: Notify, message?: Message): Promise<boolean> {
+    const { read, call, mayAct, log, now } = this.#deps;
+    const [source, where, before] = [settings[key], `notify.${key}`, this.#attempts[key]];
+    if (source === undefined) return false;
+    try {
+      const url = notifyUrl(await read(source, where), where);
+      if (!mayAct()) return false;
+      await call(url, message);
+      this.#attempts[key] = { failures: 0, nextAt: key === 'heartbeat' ? now() + HEARTBEAT_INTERVAL : 0 };
+      return true;
+    } catch (error) {
+      const text = errorText(error);
+      const problem = text.startsWith(where) ? text : `${where}: ${text}`;
+      if (problem !== before.problem) log(problem, 'warn');
+      const failures = before.failures + 1;
+      const most = key === 'heartbeat' ? HEARTBEAT_INTERVAL : RETRY.most;
+      this.#attempts[key] = { failures, nextAt: now() + restartDelay(failures, { ...RETRY, most }), problem };
+      return false;
+    }
+  }
+
+  /** A suspicion is not stored, because nobody knows what happened while no controller ran. */
+  async #load(): Promise<State> {
+    const text = await this.#deps.store.load();
+    const state = { ...EMPTY, ...storedSchema.safeParse(parseJson(text)).data };
+    this.#saved = storedText(state);
+    return state;
+  }
+
+  async #save(state: State): Promise<State> {
+    const text = storedText(state);
+    if (text !== this.#saved) await this.#deps.store.save(text);
+    [this.#state, this.#saved, this.#storeProblem] = [state, text, undefined];
+    return state;
+  }
+}
+
+function nextState(before: State, concerns: Concerns, facts: NotifyFacts, now: number): State {
+  const { transitions, ...incidents } = nextIncidents(before, concerns, now);
+  const messages = [...before.outbox, ...transitions.map((one) => messageOf(one, senderOf(facts), now))];
+  const due = messages.filter(({ time }) => now - Date.parse(time) < GIVE_UP_AFTER).slice(-MOST_MESSAGES);
+  return { ...before, ...incidents, outbox: facts.settings.webhook === undefined ? [] : due };
+}
+
+function storedText({ open, ended, outbox, test }: State): string {
+  return JSON.stringify({ open, ended, outbox, test });
+}
+
+/** A site is not the primary one until its store has said so. */
+function isOtherSite({ idle, backup }: AppStatus): boolean {
+  return idle !== undefined || (backup?.site?.role ?? 'primary') !== 'primary';
+}
+
+function senderOf({ status, place, flags }: NotifyFacts): Sender {
+  return { app: status.name, place: status.idle === undefined ? place : `replica site, ${place}`, flags };
+}
+
+/** Another installation's heartbeat would hide that the one which serves the users is dead. */
+function whyNoHeartbeat({ status, isCopy }: NotifyFacts, isAllWell: boolean): string | undefined {
+  if (isCopy || isOtherSite(status)) return 'this is not the primary site';
+  const serves =
+    status.router.state === 'ready' &&
+    status.services.every(({ ready, wanted }) => ready > 0 || wanted === 0);
+  return isAllWell && serves ? undefined : 'not all is well. See: holdfast status';
+}
