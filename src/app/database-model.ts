@@ -29,10 +29,14 @@ export interface ManagedDatabase {
   readonly memory: number;
   /** MariaDB's variables, if the file sets any. */
   readonly settings?: DatabaseSettings;
+  /** The accounts of people and tools, sorted by name, if the file declares any. */
+  readonly accounts?: readonly DeclaredAccount[];
   /** The image of the servers on Kubernetes. Unset means the controller's default. */
   readonly image?: string;
   /** The size of the Kubernetes volume, in bytes. */
   readonly storage: number;
+  /** The size up to which the volumes grow by themselves, in bytes. */
+  readonly maxStorage?: number;
   /** Unset means the cluster's default class. */
   readonly storageClass?: string;
   /** The user's Secret with one password per account. Without one, the passwords are generated. */
@@ -40,6 +44,14 @@ export interface ManagedDatabase {
   /** The App's placement without its service account, with the database's own keys merged into it. */
   readonly placement?: Placement;
   readonly resources?: Resources;
+}
+
+/** An entry of `database.accounts`. */
+export interface DeclaredAccount {
+  readonly name: string;
+  readonly access: 'read' | 'write';
+  /** How long one statement may run, in ms. */
+  readonly timeLimit: number;
 }
 
 /** A server that the user manages. */

@@ -43,6 +43,7 @@ export function notesForMachine({ services, database, router, networkPolicy }: A
     ...onlyOnKubernetes('database', {
       ...managed?.placement,
       zones: managed?.zones,
+      maxStorage: managed?.maxStorage,
       'resources.limits': managed?.resources?.limits,
     }),
   ];

@@ -1,7 +1,7 @@
 /** Converts the validated `database` into its model. */
 import { defined } from '../base/defined.ts';
 import { toSettings } from './database-settings.ts';
-import type { Database, ExternalDatabase } from './model.ts';
+import type { Database, DeclaredAccount, ExternalDatabase } from './model.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toPlacement, toResources } from './to-placement.ts';
 import { toSource } from './to-service.ts';
@@ -25,18 +25,25 @@ export function toDatabase(database: NonNullable<AppFile['database']>, file: App
     ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
     ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
     ...defined({
+      accounts: toAccounts(database),
       failoverTimeout,
       primaryWait: server.primaryWait,
       verify: server.verify,
       upgradeTo: server.upgradeTo,
       zones: server.zones,
       image,
+      maxStorage: server.maxStorage,
       storageClass,
       existingSecret,
       resources: toResources(file.resources, resources),
       placement: toPlacement({ ...file, serviceAccount: undefined }, database),
     }),
   };
+}
+
+function toAccounts({ accounts = {} }: NonNullable<AppFile['database']>): DeclaredAccount[] | undefined {
+  const declared = Object.entries(accounts).map(([name, account]) => ({ name, ...account }));
+  return declared.length === 0 ? undefined : declared.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function toExternal({ url = {}, replicas }: NonNullable<AppFile['database']>): ExternalDatabase {

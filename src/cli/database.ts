@@ -1,11 +1,13 @@
-/** `holdfast database status`, `url`, `switchover` and `rotate`. */
+/** `holdfast database status`, `url`, `tunnel`, `switchover` and `rotate`. */
+import { once } from 'node:events';
 import { EXIT_FAILED } from '../base/errors.ts';
 import type { UrlRequest } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
 import { acceptData } from '../client/database/accept-data.ts';
 import { databaseHealth } from '../client/database/health.ts';
 import { replicationState, withAlignedPositions } from '../client/database/members.ts';
-import { rotatePasswords } from '../client/database/rotate-passwords.ts';
+import { rotateLogin, rotatePasswords } from '../client/database/rotate-passwords.ts';
+import type { TunnelRequest } from '../client/database/tunnel.ts';
 import { switchoverOperation } from '../client/operations.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
@@ -17,6 +19,9 @@ import { targetFlags } from '../client/problems.ts';
 import { comparisonLines, isDiffering } from '../database/verify/comparison-text.ts';
 
 export type UrlOptions = CommonOptions & UrlRequest;
+
+export type TunnelOptions = CommonOptions & TunnelRequest;
+export type RotateOptions = CommonOptions & Pick<UrlRequest, 'login'>;
 
 export interface SwitchoverOptions extends CommonOptions {
   readonly to?: string;
@@ -63,6 +68,21 @@ export async function databaseUrl(options: UrlOptions, context: CommandContext):
   return 0;
 }
 
+/** Prints a URL on 127.0.0.1 that leads to the database, and keeps it working until the command is interrupted. */
+export async function databaseTunnel(options: TunnelOptions, context: CommandContext): Promise<number> {
+  const { openTunnel } = await import('../client/database/tunnel.ts');
+  await using tunnel = await openTunnel(targetOf(options, context), options);
+  if (options.json === true) printJson(context, { url: tunnel.url });
+  else print(context, tunnel.url);
+  print(
+    context,
+    `Forwarding to ${options.read === true ? 'a replica, or else the primary,' : 'the primary'} until Ctrl-C.`,
+    'stderr',
+  );
+  if (!context.interrupted.aborted) await once(context.interrupted, 'abort');
+  return 0;
+}
+
 export async function switchover(options: SwitchoverOptions, context: CommandContext): Promise<number> {
   const { to, json } = options;
   const target = targetOf(options, context);
@@ -84,9 +104,17 @@ export async function switchover(options: SwitchoverOptions, context: CommandCon
 }
 
 /** @returns 1 when a service could not be restarted, in which case the old passwords stay valid */
-export async function rotate(options: CommonOptions, context: CommandContext): Promise<number> {
+export async function rotate(options: RotateOptions, context: CommandContext): Promise<number> {
   const target = targetOf(options, context);
   const client = await connect(target);
+  const { login } = options;
+  if (login !== undefined) {
+    await rotateLogin(client, login);
+    const next = `holdfast database url --login ${login}${targetFlags(options)}`;
+    if (options.json === true) printJson(context, { rotated: true, login });
+    else print(context, `${login} has a new password, and its connections are closed. To see it: ${next}`);
+    return 0;
+  }
   const restart = async (services: readonly string[]): Promise<boolean> => {
     const send = async (): Promise<AppStatus | undefined> => {
       let status = await client.status();

@@ -5,6 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import type { DeclaredAccount } from '../app/model.ts';
 import { shortDigest } from '../base/digest.ts';
 import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 
@@ -28,6 +29,15 @@ export function liveAccount(account: () => Account): Account {
   };
 }
 
+export interface AccountLimit {
+  /** The most connections to one server. */
+  readonly connections: number;
+  /** The longest time of one statement, in ms. */
+  readonly timeLimit?: number;
+  /** The users of the services that log in with this account. */
+  readonly services: readonly string[];
+}
+
 export interface DatabaseAccounts {
   /** The application's database, created when it is missing. */
   readonly database: string;
@@ -40,6 +50,10 @@ export interface DatabaseAccounts {
    * table-privileges.ts.
    */
   readonly services: readonly Account[];
+  /** The accounts of people and tools. A server has only those that `limits` names, which are the ones in the file. */
+  readonly declared?: readonly Account[];
+  /** By user, from account-limits.ts. */
+  readonly limits?: Readonly<Record<string, AccountLimit>>;
   /** The accounts that members use among themselves. Only a database with several servers has them. */
   readonly members?: MemberAccounts;
 }
@@ -82,6 +96,19 @@ export function serviceOf(user: string): string {
   return user.startsWith(servicePrefix) ? user.slice(servicePrefix.length) : user;
 }
 
+/** The access is part of the name, so a change of it replaces the account, along with its password and its connections. */
+export const DECLARED_PREFIXES = { read: 'holdfast-reader-', write: 'holdfast-writer-' } as const;
+const DECLARED_PATTERN = `^(${Object.values(DECLARED_PREFIXES).join('|')})`;
+
+/** Returns the name of an account of `database.accounts`. */
+export function declaredUser({ name, access }: Pick<DeclaredAccount, 'name' | 'access'>): string {
+  return DECLARED_PREFIXES[access] + name;
+}
+
+export function isDeclaredUser(user: string): boolean {
+  return Object.values(DECLARED_PREFIXES).some((prefix) => user.startsWith(prefix));
+}
+
 /** The MariaDB host patterns from which the migrator and the services may log in. The administrator is always local. */
 export type AccountHosts = readonly string[];
 
@@ -108,10 +135,13 @@ export const anyHost: AccountHosts = ['localhost', '%'];
  */
 const serviceReadPrivileges = 'SELECT, SHOW VIEW, EXECUTE, CREATE TEMPORARY TABLES, LOCK TABLES';
 const servicePrivileges = `${serviceReadPrivileges}, INSERT, UPDATE, DELETE`;
+/** A routine may write with the privileges of its definer, so a reader calls none. A writer gets its writes from table-privileges.ts. */
+const readerPrivileges = 'SELECT, SHOW VIEW';
+const writerPrivileges = `${readerPrivileges}, EXECUTE, CREATE TEMPORARY TABLES`;
 
 /**
  * Returns the SQL, one statement per line. It also drops the installer's passwordless accounts (anonymous users and
- * socket-authenticated root), the accounts of services that are not in `services`, and Holdfast's accounts for hosts
+ * socket-authenticated root), the services' and the declared accounts that are not in `accounts`, and Holdfast's accounts for hosts
  * that are not in `hosts`.
  */
 export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = localHosts): string {
@@ -125,14 +155,19 @@ export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = lo
  * accounts keep their current write privileges. The caller must run `SYNC_TABLE_PRIVILEGES` next, which sets those.
  */
 export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
-  return allAccounts(accounts, hosts, (grant) => {
-    if (!grant.user.startsWith(servicePrefix)) return makeAccount(grant);
+  const statements = allAccounts(accounts, hosts, (grant) => {
+    const isService = grant.user.startsWith(servicePrefix);
+    if (!isService && !isDeclaredUser(grant.user)) return makeAccount(grant);
+    const rights = isService
+      ? [`${serviceReadPrivileges} ON ${grantedDatabase(accounts.database)}`]
+      : grant.rights;
     return namesOf(grant).flatMap((name) => [
       `CREATE USER IF NOT EXISTS ${name} ${identified(grant)}`,
       `ALTER USER ${name} ${identified(grant)}`,
-      `GRANT ${serviceReadPrivileges} ON ${grantedDatabase(accounts.database)} TO ${name}`,
+      ...rights.map((one) => `GRANT ${one} TO ${name}`),
     ]);
   });
+  return [...statements, disconnectDeclaredExcept(declaredIn(accounts))];
 }
 
 function allAccounts(
@@ -173,7 +208,27 @@ export function accountsChangeSql(
     return namesOf(grant).map((name) => `ALTER USER ${name} ${identified(grant)}`);
   });
   const drops = gone.flatMap((grant) => namesOf(grant).map((name) => `DROP USER IF EXISTS ${name}`));
-  return [...drops, ...changes];
+  const passwordsOf = (one?: Account): string[] => (one ? [one.password, ...(one.also ?? [])] : []);
+  const revoked = declaredIn(before).filter((one) => {
+    const valid = passwordsOf(declaredIn(after).find(({ user }) => user === one.user));
+    return passwordsOf(one).some((password) => !valid.includes(password));
+  });
+  const kept = declaredIn(after).filter(({ user }) => revoked.every((one) => one.user !== user));
+  return [...drops, ...changes, ...(revoked.length === 0 ? [] : [disconnectDeclaredExcept(kept)])];
+}
+
+function declaredIn({ declared = [], limits = {} }: DatabaseAccounts): Account[] {
+  return declared.filter(({ user }) => user in limits);
+}
+
+/** A connection outlives its account and its password. The handler ignores one that has just closed by itself. */
+function disconnectDeclaredExcept(kept: readonly Account[]): string {
+  const found = `SELECT ID FROM information_schema.PROCESSLIST WHERE USER RLIKE '${DECLARED_PATTERN}' AND USER NOT IN (${userList(kept)})`;
+  return `BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; FOR one IN (${found}) DO EXECUTE IMMEDIATE CONCAT('KILL ', one.ID); END FOR; END`;
+}
+
+function userList(accounts: readonly Account[]): string {
+  return ["''", ...accounts.map(({ user }) => hexText(user))].join(', ');
 }
 
 /** Each member creates these objects locally, so they stay out of the binary log. */
@@ -188,18 +243,18 @@ const memberStatements = [
 interface AccountGrant extends Account {
   /** It logs in only with the members' shared certificate. */
   readonly needsCertificate?: boolean;
+  readonly limit?: AccountLimit | undefined;
   readonly rights: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
 }
 
 /** Lists all accounts with their privileges, starting with the administrator. */
-function grants(
-  { database, admin, migrator, services, members }: DatabaseAccounts,
-  hosts: AccountHosts,
-): AccountGrant[] {
+function grants(accounts: DatabaseAccounts, hosts: AccountHosts): AccountGrant[] {
+  const { database, admin, migrator, services, members, limits } = accounts;
   const account = (login: Account, rights: string, schemas = [database]): AccountGrant => ({
     ...login,
+    limit: limits?.[login.user],
     rights: schemas.map((schema) => `${rights} ON ${grantedDatabase(schema)}`),
     options: '',
     hosts,
@@ -208,6 +263,9 @@ function grants(
     { ...admin, rights: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: localHosts },
     account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA, ...Object.values(importSchemas(database))]),
     ...services.map((service) => account(service, servicePrivileges)),
+    ...declaredIn(accounts).map((one) =>
+      account(one, one.user.startsWith(DECLARED_PREFIXES.write) ? writerPrivileges : readerPrivileges),
+    ),
     ...(members === undefined ? [] : memberGrants(members, hosts)),
   ];
 }
@@ -232,10 +290,12 @@ function makeAccount(grant: AccountGrant): string[] {
   ]);
 }
 
-function identified({ password, also = [], needsCertificate }: AccountGrant): string {
+function identified({ password, also = [], needsCertificate, limit }: AccountGrant): string {
   const ways = [password, ...also].map((one) => `mysql_native_password USING '${passwordHash(one)}'`);
   const login = `IDENTIFIED VIA ${ways.join(' OR ')}`;
-  return needsCertificate === true ? `${login} REQUIRE X509` : login;
+  const { connections = 0, timeLimit = 0 } = limit ?? {};
+  const limits = `WITH MAX_USER_CONNECTIONS ${connections} MAX_STATEMENT_TIME ${timeLimit / 1_000}`;
+  return `${login}${needsCertificate === true ? ' REQUIRE X509' : ''} ${limits}`;
 }
 
 function namesOf({ user, hosts }: AccountGrant): string[] {
@@ -252,12 +312,11 @@ export function accountNames(user: string, hosts: AccountHosts): string[] {
  * password `invalid`.
  */
 function unwanted(accounts: DatabaseAccounts, hosts: AccountHosts): string {
-  const services = accounts.services.map(({ user }) => `, ${hexText(user)}`).join('');
   const elsewhere = grants(accounts, hosts).map(
     (grant) => `(User = ${hexText(grant.user)} AND Host NOT IN (${grant.hosts.map(hexText).join(', ')}))`,
   );
   const secret = "IFNULL(JSON_VALUE(Priv, '$.authentication_string'), '')";
-  const isOld = `LEFT(User, ${servicePrefix.length}) = '${servicePrefix}' AND User NOT IN (''${services})`;
+  const isOld = `User RLIKE '^${servicePrefix}|${DECLARED_PATTERN}' AND User NOT IN (${userList([...accounts.services, ...declaredIn(accounts)])})`;
   const hasNoPassword = `User = '' OR (User = 'root' AND ${secret} IN ('', 'invalid'))`;
   return `${hasNoPassword} OR (${isOld}) OR ${elsewhere.join(' OR ')}`;
 }

@@ -11,8 +11,13 @@ import { connectionOptions } from './connection-url.ts';
 import { errorNumber } from './server-error.ts';
 import { timedQuery } from './timed-query.ts';
 
+export interface ConnectionUse extends LimitUse {
+  /** The connections of each account, if there are enough for that to matter. */
+  readonly byUser?: Readonly<Record<string, number>>;
+}
+
 export type DatabaseProbeResult =
-  | { readonly answers: true; readonly connections?: LimitUse }
+  | { readonly answers: true; readonly connections?: ConnectionUse }
   /**
    * `refused` means that the server rejected the user, password or database. `isFull` means that it has no connections
    * left.
@@ -24,17 +29,19 @@ const refusals = new Set([1045, 1044, 1049, 1698]);
 const TOO_MANY_CONNECTIONS = 1040;
 const CONNECTION_USE = `SELECT VARIABLE_VALUE - 1 AS used, @@max_connections AS most
   FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'THREADS_CONNECTED'`;
+const BY_USER = 'SELECT USER AS user, COUNT(*) AS used FROM information_schema.PROCESSLIST GROUP BY USER';
 
 /**
  * Probes once, for at most `timeoutMs`. An aborted probe counts as no response.
  * @param countsConnections whether to count the connections of the others too, which only works with MariaDB
+ * @param byUserFrom from how many connections on they are also counted by account, which costs more
  * @throws UserError only for an invalid URL
  */
 export async function probeDatabase(
   url: string,
   timeoutMs: number,
   signal: AbortSignal,
-  { countsConnections = false } = {},
+  { countsConnections = false, byUserFrom = Infinity } = {},
 ): Promise<DatabaseProbeResult> {
   const options = connectionOptions(url);
   const ended = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
@@ -54,7 +61,9 @@ export async function probeDatabase(
     connection = await createConnection({ ...options, connectTimeout: timeoutMs });
     // A SELECT would wait for the other Galera servers (see causal-reads.ts).
     if (!ended.aborted) await connection.query('SET @probe = 1');
-    const connections = countsConnections ? await connectionUse(connection, timeoutMs / 4) : undefined;
+    const connections = countsConnections
+      ? await connectionUse(connection, timeoutMs / 4, byUserFrom)
+      : undefined;
     if (countsConnections && connections === undefined) return { answers: true };
     // Close gracefully, because the server logs a warning for each aborted connection.
     await connection.end();
@@ -69,11 +78,21 @@ export async function probeDatabase(
 }
 
 /** Status variables may wait for a lock. That is no failure of the probe, so it yields undefined. */
-async function connectionUse(connection: Connection, timeout: number): Promise<LimitUse | undefined> {
+async function connectionUse(
+  connection: Connection,
+  timeout: number,
+  byUserFrom: number,
+): Promise<ConnectionUse | undefined> {
   try {
     await skipCausalReads(connection, timeout);
     const [row] = await timedQuery(connection, { sql: CONNECTION_USE, timeout });
-    return { used: Number(row?.['used']), most: Number(row?.['most']) };
+    const use = { used: Number(row?.['used']), most: Number(row?.['most']) };
+    if (use.used < byUserFrom) return use;
+    const rows = await timedQuery(connection, { sql: BY_USER, timeout });
+    return {
+      ...use,
+      byUser: Object.fromEntries(rows.map((one) => [String(one['user']), Number(one['used'])])),
+    };
   } catch {
     return undefined;
   }

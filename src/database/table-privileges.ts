@@ -11,11 +11,14 @@
  * A service may read the ledger's tables and submit entries, and must not change them. MariaDB can't take a table out of a grant
  * on a whole database. So where the ledger's tables exist, services may write only table by table, and not through a view of
  * the ledger or of such a view, which would have the privileges of its definer.
+ *
+ * A declared account with `access: write` only inserts, updates and deletes rows, and submits no entries to the ledger.
  */
 import { itemTable, ledgerTables } from './ledger-tables.ts';
 import {
   accountNames,
   adminUser,
+  DECLARED_PREFIXES,
   grantPattern,
   hexText,
   migratorUser,
@@ -62,7 +65,9 @@ function body(database: string): string {
   const name = hexText(database);
   const prefix = serviceUser('');
   const isService = `LEFT(User, ${prefix.length}) = '${prefix}'`;
-  const given = `Db = ${name} AND ${isService}`;
+  const isWriter = `LEFT(User, ${DECLARED_PREFIXES.write.length}) = '${DECLARED_PREFIXES.write}'`;
+  const mayWrite = `(${isService} OR ${isWriter})`;
+  const given = `Db = ${name} AND ${mayWrite}`;
   const tables = `information_schema.TABLES WHERE TABLE_SCHEMA = ${name}`;
   const gone = `SELECT BINARY Table_name AS name FROM mysql.tables_priv WHERE ${given} EXCEPT SELECT BINARY TABLE_NAME FROM ${tables}`;
   const isLedger = `BINARY TABLE_NAME IN (${ledgerTables.map((table) => `'${table}'`).join(', ')})`;
@@ -80,19 +85,21 @@ function body(database: string): string {
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
     INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
       SELECT Host, ${name}, User, TABLE_NAME,
-        CASE WHEN ${isLedger} THEN 'Select' WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
+        CASE WHEN ${isLedger} THEN 'Select'
+          WHEN ${isWriter} THEN IF(FIND_IN_SET(HEX(TABLE_NAME), views), 'Select', 'Insert,Update,Delete')
+          WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
           ELSE CONCAT('Insert,Update,Delete,Create,Create View', IF(${isApplications}, ',Drop,Delete versioning rows', '')) END,
-        IF(BINARY TABLE_NAME = '${itemTable}', 'Insert', '')
-      FROM mysql.global_priv JOIN ${tables} AND ${isService}
+        IF(BINARY TABLE_NAME = '${itemTable}' AND ${isService}, 'Insert', '')
+      FROM mysql.global_priv JOIN ${tables} AND ${mayWrite}
       ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);
     INSERT IGNORE INTO mysql.columns_priv (Host, Db, User, Table_name, Column_name, Column_priv)
       SELECT Host, Db, User, Table_name, submitted.name, 'Insert' FROM mysql.tables_priv JOIN (${submitted}) submitted
-      WHERE ${given} AND Table_name = '${itemTable}';
+      WHERE ${given} AND ${isService} AND Table_name = '${itemTable}';
     INSERT IGNORE INTO mysql.procs_priv (Host, Db, User, Routine_name, Routine_type, Proc_priv)
       SELECT Host, 'mysql', User, '${EXEMPTION.name}', 'PROCEDURE', 'Execute' FROM mysql.global_priv WHERE ${isService};
     FLUSH LOCAL PRIVILEGES;
     UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
-      WHERE Db = ${hexText(grantPattern(database))} AND ${isService} AND Insert_priv <> writes;
+      WHERE Db = ${hexText(grantPattern(database))} AND ${mayWrite} AND Insert_priv <> writes;
     IF ROW_COUNT() > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
     SET SESSION sql_log_bin = logs;
   END`;

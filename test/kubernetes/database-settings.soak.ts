@@ -91,7 +91,7 @@ describe('the settings and the version of a database', () => {
   it('resets removed settings on every member without a restart', async () => {
     const pods = await uids();
     await apply({ innodb_ft_min_token_size: 2 });
-    await untilAll(VALUES, '16777216 500 10 0');
+    await untilAll(VALUES, '16777216 556 10 0');
     assert.deepEqual(await uids(), pods);
   });
 

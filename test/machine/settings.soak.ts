@@ -38,7 +38,7 @@ ledger: { store: database }
   assert.doesNotMatch(await up(`${DEMANDING}, max_connections: 99`), /yet to restart/);
   assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['99', '99', '99']);
   await up(DEMANDING);
-  assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['500', '500', '500']);
+  assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['556', '556', '556']);
   assert.deepEqual([serverPids(app), app.pids()], [servers, processes]);
 
   const primary = (await membersOf(app)).find(({ role }) => role === 'primary')?.id ?? '';

@@ -53,7 +53,7 @@ test('a single server follows its settings, and restarts only for one that needs
       'SELECT @@max_connections, @@max_allowed_packet, @@long_query_time, @@GLOBAL.sql_mode LIKE "STRICT%"';
     assert.equal(await write(app, 'SELECT @@max_connections'), '99');
     assert.equal((await up('long_query_time: 0.5')).code, 0);
-    assert.equal(await write(app, values), '500 16777216 0.5 1');
+    assert.equal(await write(app, values), '550 16777216 0.5 1');
   });
 
   await t.test('events run, also on a server that an earlier release started', async () => {

@@ -29,7 +29,7 @@ test('the status names a failing instance and a database that runs out of connec
   const says = async (text: RegExp): Promise<boolean> => text.test((await app.run(['status'])).stdout);
 
   await t.test(
-    'max_connections is named before it is reached, while it is, and no longer afterwards',
+    'a service is named before it has used up its connections, while it has, and no longer afterwards',
     async () => {
       const options = connectionOptions(await (await fetch(url)).text());
       await using connections = new AsyncDisposableStack();
@@ -37,11 +37,11 @@ test('the status names a failing instance and a database that runs out of connec
         const connection = await createConnection(options);
         connections.defer(() => connection.end());
       };
-      for (let n = 0; n < 17; n += 1) await open();
-      await eventually('it warns', () => says(/over 80 % of max_connections \(20\)/));
+      for (let n = 0; n < 9; n += 1) await open();
+      await eventually('it warns', () => says(/web uses over 80 % of 10 allowed connections/));
       await eventually('it is full', async () => {
         for (let n = 0; n < 5; n += 1) await open().catch(() => undefined);
-        return says(/has reached max_connections/);
+        return says(/web uses all 10 allowed connections/);
       });
       await connections.disposeAsync();
       await eventually('it has room', async () => !(await says(/max_connections/)));

@@ -13,6 +13,7 @@ import {
   mapOf,
   objectName,
   size,
+  sizeWithin,
   text,
   wholeNumber,
 } from './schema-terms.ts';
@@ -41,6 +42,15 @@ const settingValue = z
     type: ['string', 'number', 'boolean'],
     description: "The variable's value, as in an option file.",
   });
+
+const account = group('access and timeLimit', {
+  access: z
+    .enum(['read', 'write'], { error: 'read or write' })
+    .describe('Whether the account only reads, or also inserts, updates and deletes rows.'),
+  timeLimit: durationWithin('1s', '24h', '5m')
+    .prefault('5m')
+    .describe('How long one of its statements may run before the server aborts it.'),
+}).describe('One account.');
 
 export const database = group('topology and more', {
   topology: z
@@ -93,6 +103,12 @@ export const database = group('topology and more', {
   })
     .optional()
     .describe("MariaDB's system variables, such as max_allowed_packet: 64M."),
+  accounts: mapOf(label, account, {
+    error: 'a map of accounts, such as { analyst: { access: read } }',
+    most: 50,
+  })
+    .optional()
+    .describe('Accounts for people and tools, by name.'),
   upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
     .optional()
     .describe('A MariaDB series that Holdfast is not tested with, to which the data may be converted.'),
@@ -102,6 +118,9 @@ export const database = group('topology and more', {
       "The servers' image on Kubernetes, which determines the MariaDB version. By default Holdfast's own.",
     ),
   storage: size('256Mi', '65536Gi', '10Gi').describe('The size of each volume on Kubernetes.'),
+  maxStorage: sizeWithin('256Mi', '65536Gi', '100Gi')
+    .optional()
+    .describe('The size up to which the volumes grow by themselves on Kubernetes. By default they do not.'),
   storageClass: objectName('the name of a storage class')
     .optional()
     .describe("The storage class on Kubernetes, by default the cluster's."),

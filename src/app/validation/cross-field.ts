@@ -6,7 +6,7 @@
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
 import { isBucket, vendorOf } from '../backup-location.ts';
-import { isFreeDatabaseName } from '../schema/database-schema.ts';
+import { database as databaseSchema, isFreeDatabaseName } from '../schema/database-schema.ts';
 import { placementShape } from '../schema/placement-schema.ts';
 import type { ValidationFinding } from './finding.ts';
 import { refusedSettings } from './refused-settings.ts';
@@ -199,8 +199,26 @@ function checkDatabase(data: unknown): ValidationFinding[] {
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
     ...checkZones(data),
     ...checkDefaultName(data),
+    ...checkAccountNames(data),
+    ...checkMaxStorage(data),
     ...refusedSettings(data),
   ];
+}
+
+/** `--login NAME` must name one account. */
+function checkAccountNames(data: unknown): ValidationFinding[] {
+  const taken = ['migrator', ...entriesOf(valueAt(data, 'services')).map(([name]) => name)];
+  const why = '--login uses this name for a service or the migrator; choose another name';
+  return refused(data, ['database', 'accounts'], taken, why);
+}
+
+function checkMaxStorage(data: unknown): ValidationFinding[] {
+  const { storage, maxStorage } = databaseSchema.shape;
+  const initial = storage.safeParse(valueAt(data, 'database', 'storage')).data ?? 0;
+  const most = maxStorage.safeParse(valueAt(data, 'database', 'maxStorage')).data ?? Infinity;
+  if (most >= initial) return [];
+  const expected = 'at least the size of database.storage, which is 10Gi by default';
+  return [{ path: ['database', 'maxStorage'], part: 'value', message: `expected ${expected}`, expected }];
 }
 
 function checkZones(data: unknown): ValidationFinding[] {
@@ -235,6 +253,8 @@ const MANAGED_SERVER_KEYS = [
   'name',
   'memory',
   'settings',
+  'accounts',
+  'maxStorage',
   'upgradeTo',
   'image',
   'storage',

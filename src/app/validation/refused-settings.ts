@@ -84,6 +84,15 @@ const MINIMUMS: ReadonlyMap<string, readonly [least: string, reason: string]> = 
   ['slave_parallel_threads', ['1', 'replicas apply writes in worker threads']],
 ]);
 
+/** The values that some variables are limited to, and the same in words. */
+const CHOICES: ReadonlyMap<string, readonly [RegExp, string]> = new Map([
+  ['thread_handling', [/^(?:one|pool)/i, 'one-thread-per-connection or pool-of-threads']],
+  [
+    'log_output',
+    [/FILE|NONE/i, 'FILE, because the entries go to `holdfast logs` and no account may read the log tables'],
+  ],
+]);
+
 /** A number is refused too, because it could stand for one of these modes. */
 const QUOTING_MODES = /NO_BACKSLASH_ESCAPES|EMPTY_STRING_IS_NULL|ORACLE|^\s*\d/i;
 
@@ -97,8 +106,8 @@ export function nameRefusal(name: string, isGalera: boolean): string | undefined
 function expectedValue(name: string, value: string): string | undefined {
   if (name === 'sql_mode' && QUOTING_MODES.test(value))
     return "names of modes other than NO_BACKSLASH_ESCAPES, EMPTY_STRING_IS_NULL and ORACLE, which change how Holdfast's own statements are read";
-  if (name === 'thread_handling' && !/^(?:one|pool)/i.test(value))
-    return 'one-thread-per-connection or pool-of-threads';
+  const [pattern, words] = CHOICES.get(name) ?? [];
+  if (pattern?.test(value) === false) return words;
   const [least, reason] = MINIMUMS.get(name) ?? [];
   if (least === undefined || Number(settingNumber(value)) >= Number(settingNumber(least))) return undefined;
   return settingNumber(value) === undefined ? `a number such as ${least}` : `at least ${least}: ${reason}`;

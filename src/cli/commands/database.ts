@@ -2,10 +2,13 @@
 import type { AddCommand } from '../command.ts';
 import type { ShellOptions } from '../database-data.ts';
 import type { ImportOptions } from '../database-import.ts';
-import type { SwitchoverOptions, UrlOptions } from '../database.ts';
+import type { RotateOptions, SwitchoverOptions, TunnelOptions, UrlOptions } from '../database.ts';
 import type { VerifyCommandOptions } from '../database-verify.ts';
 import { addActivity } from './activity.ts';
 import { onCluster } from './define.ts';
+import { port } from './operate.ts';
+
+const LOGIN = 'include the user and password of an entry of database.accounts, a service, or migrator';
 
 export function addDatabase(addCommand: AddCommand): void {
   const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
@@ -19,7 +22,21 @@ export function addDatabase(addCommand: AddCommand): void {
     { examples: ['database url --login migrator'] },
   )
     .option('--read', 'the URL that reads from the replicas')
-    .option('--login <name>', 'include the user and password of a service, or of migrator');
+    .option('--login <name>', LOGIN);
+  add<TunnelOptions>(
+    'tunnel',
+    'print a URL on 127.0.0.1 for a desktop client, and forward it to the database until Ctrl-C',
+    async (c, o) => (await import('../database.ts')).databaseTunnel(o, c),
+    {
+      examples: [
+        'database tunnel --login analyst --read',
+        'database tunnel --context production --port 13306',
+      ],
+    },
+  )
+    .option('--login <name>', LOGIN)
+    .option('--read', 'forward to a replica if there is one')
+    .option('--port <number>', 'the port on 127.0.0.1 (default: any free one)', port);
   addActivity(add);
   addData(add);
   add<SwitchoverOptions>(
@@ -42,10 +59,14 @@ export function addDatabase(addCommand: AddCommand): void {
   )
     .option('--repair', 're-clone each server that differs from the primary, and keep the data that it had')
     .option('--site', "at a replica site: compare it with a restore of the primary site's backup");
-  add(
+  add<RotateOptions>(
     'rotate',
     "rotate the accounts' passwords and the servers' certificate, without downtime",
     async (c, o) => (await import('../database.ts')).rotate(o, c),
+    { examples: ['database rotate', 'database rotate --login analyst'] },
+  ).option(
+    '--login <name>',
+    'rotate only this entry of database.accounts, at once, and close its connections',
   );
 }
 

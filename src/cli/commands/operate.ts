@@ -97,7 +97,7 @@ function addAccess(add: AddCommand): void {
     .option('--migrator', 'use the database account that may change the schema');
 }
 
-function port(text: string): number {
+export function port(text: string): number {
   if (!/^[1-9]\d{0,4}$/.test(text) || Number(text) > 65_535)
     throw new InvalidArgumentError('a port from 1 to 65535 is expected');
   return Number(text);

@@ -13,6 +13,8 @@ export interface PasswordRotation {
   use(): Promise<void>;
   /** Revokes the old passwords. */
   end(): Promise<void>;
+  /** Gives one account a new password at once, outside of these steps. */
+  replace(user: string): Promise<void>;
 }
 
 /**

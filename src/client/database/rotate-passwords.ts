@@ -3,8 +3,10 @@ import { hasDatabaseAccount } from '../../app/service-access.ts';
 import { UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { isDeclaredUser } from '../../database/accounts.ts';
 import type { InstanceStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
+import { userOfLogin } from './login.ts';
 
 /**
  * The old passwords stay valid until no instance that uses them is left, so an interrupted rotation can be repeated.
@@ -33,6 +35,20 @@ export async function rotatePasswords(
   if (!(await untilDrained(old, client, target))) return false;
   await passwords.end();
   return true;
+}
+
+/** Gives an account of `database.accounts` a new password, which ends its connections. No service restarts. */
+export async function rotateLogin(client: AppClient, login: string): Promise<void> {
+  const app = await client.definition();
+  const user = userOfLogin(app, login);
+  if (!isDeclaredUser(user))
+    throw new UserError(
+      `${login} is not in database.accounts. To rotate the services' passwords, omit --login`,
+    );
+  const database = await client.database();
+  // This fails unless the account exists.
+  await database.url({ login });
+  await (await database.passwords(app.database?.topology ?? 'none')).replace(user);
 }
 
 function instancesIn(services: AppStatus['services'] = []): InstanceStatus[] {

@@ -23,7 +23,7 @@ import type { SqlAccess } from '../database/sql-access.ts';
 import { readApp } from './app-access.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
-import { listen } from './local-port.ts';
+import { listen } from '../local-port.ts';
 import { runScript, type ExecScript } from './run-script.ts';
 
 type Exec = (script: string, args: readonly string[], streams: ExecStreams) => Promise<number | undefined>;

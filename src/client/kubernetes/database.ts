@@ -3,25 +3,25 @@ import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { valueAt } from '../../base/raw-value.ts';
-import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { unlessForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
-import type { Pod, Secret, StatefulSet } from '../../platform/kubernetes/observe/kinds.ts';
-import { areMembers, isSingleServer } from '../../platform/kubernetes/observe/observe-members.ts';
+import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
+import { userOfLogin } from '../database/login.ts';
+import type { Relaying } from '../local-port.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
+import { runsAlone } from './runs-alone.ts';
 
-export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient {
+export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient & Relaying {
   const { client, ref } = app;
   const { namespace } = ref;
   return {
@@ -31,6 +31,7 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
       Promise.resolve(new ConfigMapLease({ client, namespace, name: namesOf(ref.name).database })),
     url: (request) => urlOf(request, app),
     access: async (request) => (await import('./database-access.ts')).clusterAccess(app, target, request),
+    relay: async (request) => (await import('./database-tunnel.ts')).clusterRelay(app, target, request),
     migrationFiles: async () => (await import('./migration-set.ts')).clusterMigrationSet(app, target),
     async rerunMigrations() {
       await changeApp(client, ref, ({ metadata: { annotations = {} } }) =>
@@ -58,7 +59,7 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   const isForReads = request.read === true && hasSeveralServers(database);
-  const user = request.login === 'migrator' ? migratorUser : serviceUser(request.login ?? '');
+  const user = request.login === undefined ? '' : userOfLogin(app, request.login);
   const port = isForReads ? PORTS.databaseReads : writePort(app, user);
   const address = {
     host: `${namesOf(app.name).database}.${ref.namespace}.svc`,
@@ -69,22 +70,8 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
   const password = valueAt(secret, 'data', user);
   if (typeof password !== 'string')
-    throw new UserError(`--login is a service with a database account, or migrator, not "${request.login}"`);
+    throw new UserError(`the Secret ${accountsSecret(app)} has no password for ${user} yet`);
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
-}
-
-/**
- * A single server has only one port, also while its change to several is held back. A role that may not read the StatefulSet
- * gets the port of the desired topology.
- */
-async function runsAlone(client: KubeClient, { namespace, name }: AppRef): Promise<boolean> {
-  const set = await client
-    .get<StatefulSet>(RESOURCE_TYPES.StatefulSet, { namespace, name: namesOf(name).database })
-    .catch(unlessForbidden);
-  const first = await client
-    .get<Pod>(RESOURCE_TYPES.Pod, { namespace, name: `${namesOf(name).database}-0` })
-    .catch(unlessForbidden);
-  return (set !== undefined && !areMembers(set)) || isSingleServer(first);
 }
 
 /** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */

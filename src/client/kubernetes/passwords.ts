@@ -10,6 +10,7 @@ import {
   keepsCertificate,
   generateNextValues,
   activateNextValues,
+  replaceValue,
   type FileChanges,
 } from '../../database/agent/rotation.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
@@ -83,6 +84,11 @@ class ClusterPasswords implements PasswordRotation {
     return this.#change(revokeOldValues);
   }
 
+  async replace(user: string): Promise<void> {
+    await this.#write(namesOf(this.#app.name).database, Object.entries(replaceValue(user)));
+    await this.#untilServersFollow();
+  }
+
   /** The certificate is changed first, so a server that reports the new accounts also has the new certificate. */
   async #change(next: (files: AccountFiles) => FileChanges): Promise<void> {
     const { certificate, database } = namesOf(this.#app.name);
@@ -92,7 +98,11 @@ class ClusterPasswords implements PasswordRotation {
       const changes = Object.entries(next(await this.#read(name)));
       if (changes.length > 0) await this.#write(name, changes);
     }
-    const digest = accountsDigest(await this.#read(database));
+    await this.#untilServersFollow();
+  }
+
+  async #untilServersFollow(): Promise<void> {
+    const digest = accountsDigest(await this.#read(namesOf(this.#app.name).database));
     await this.#until(async () => {
       const servers = databaseServers(this.#app).map(async ({ pod }) =>
         (await this.#digestOf(pod)) === digest ? [] : [pod],

@@ -11,7 +11,7 @@ import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
-import { listen } from './local-port.ts';
+import { listen } from '../local-port.ts';
 
 /** How long a connection waits for a ready router, in ms. */
 const ROUTER_TIMEOUT = 30_000;
@@ -61,7 +61,7 @@ function servesHttps({ spec: { containers = [] } }: Pod): boolean {
   return containers.some(({ ports = [] }) => ports.some(({ containerPort }) => containerPort === PORTS.tls));
 }
 
-function requirePortForward(error: unknown): void {
+export function requirePortForward(error: unknown): void {
   if (isForbidden(error))
     throw new UserError(`${error.message}. This command needs the verbs get and create on pods/portforward`);
   if (!isNotFound(error)) throw error;

@@ -1,11 +1,11 @@
 /** Reaches the database of an application on this machine, through the records in its state folder. */
 import { join } from 'node:path';
 import { loadApp } from '../../app/load.ts';
-import type { Database } from '../../app/model.ts';
+import type { App, Database } from '../../app/model.ts';
 import { isMultiPrimary } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
-import { migratorUser, serviceUser } from '../../database/accounts.ts';
+import { migratorUser } from '../../database/accounts.ts';
 import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import { externalUrl, replicaUrlsOf } from '../../platform/machine/database/external-database.ts';
@@ -19,20 +19,24 @@ import {
 import { leaseFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { directAccess } from '../database/direct-access.ts';
+import { userOfLogin } from '../database/login.ts';
 import type { SqlAccess } from '../database/sql-access.ts';
+import type { Relaying } from '../local-port.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
 export function machineDatabase(
   { state }: AppFolder,
   target: Target,
   rerunMigrations: () => Promise<void>,
-): DatabaseClient {
+): DatabaseClient & Relaying {
   return {
     mayLackReasons: false,
     withDetails: (database) => Promise.resolve(database),
     leaseStore: () => Promise.resolve(new FileLeaseStore(leaseFolder(state))),
     url: (request) => urlOf(request, state, target),
     access: (request = {}) => accessOf(request, state, target),
+    relay: async (request) =>
+      (await import('./database-tunnel.ts')).machineRelay(() => urlOf(request, state, target)),
     async migrationFiles() {
       const { app, folder } = await loadApp(target.app, target.cwd);
       if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
@@ -68,12 +72,13 @@ async function accessOf(
 }
 
 async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Target): Promise<string> {
-  const { database } = (await loadApp(target.app, target.cwd)).app;
+  const { app } = await loadApp(target.app, target.cwd);
+  const { database } = app;
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   const endpoint = await databaseEndpoint(state);
   const { host, port, sessionPort } = endpoint;
-  const account = login === undefined ? { user: '', password: '' } : await accountOf(state, login);
+  const account = login === undefined ? { user: '', password: '' } : await accountOf(state, app, login);
   // The proxy's record keeps its read port in the field for a process's second port.
   return connectionUrl({
     ...account,
@@ -83,11 +88,15 @@ async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Ta
   });
 }
 
-async function accountOf(state: StateFolder, name: string): Promise<{ user: string; password: string }> {
-  const user = name === 'migrator' ? migratorUser : serviceUser(name);
+async function accountOf(
+  state: StateFolder,
+  app: App,
+  name: string,
+): Promise<{ user: string; password: string }> {
+  const user = userOfLogin(app, name);
   const password = await storedPassword(state, user);
   if (password !== undefined) return { user, password };
-  throw new UserError(`--login is a service with a database account, or migrator, not "${name}"`);
+  throw new UserError(`the account ${name} does not exist yet. Apply the file: holdfast up`);
 }
 
 /** Returns the port on which an account writes. The migrator's connections never spread over several servers. */

@@ -9,6 +9,7 @@ import {
   keepsCertificate,
   generateNextValues,
   activateNextValues,
+  replaceValue,
   type FileChanges,
 } from '../../database/agent/rotation.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
@@ -53,6 +54,12 @@ export class MachinePasswords implements PasswordRotation {
     if (before !== undefined) await this.#everyServer((answer) => !answer.answers && answer.refused, before);
   }
 
+  async replace(user: string): Promise<void> {
+    const before = (await this.#files())[user] ?? '';
+    await this.#write(replaceValue(user));
+    await this.#everyServer((answer) => !answer.answers && answer.refused, before, user);
+  }
+
   get #folder(): string {
     return join(this.#options.state.generated, 'database');
   }
@@ -75,8 +82,12 @@ export class MachinePasswords implements PasswordRotation {
         : writeFileSafely(join(this.#folder, name), value));
   }
 
-  /** Logs in as the administrator, whose password is the last one that a server changes. */
-  async #everyServer(isSo: (answer: DatabaseProbeResult) => boolean, password: string): Promise<void> {
+  /** By default it logs in as the administrator, whose password is the last one that a server changes. */
+  async #everyServer(
+    isSo: (answer: DatabaseProbeResult) => boolean,
+    password: string,
+    user = adminUser,
+  ): Promise<void> {
     const limit = AbortSignal.any([this.#options.signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
     const lateServers = async (): Promise<string[]> => {
       const records = (await ownRunningProcesses(this.#options.state)).map(({ record }) => record);
@@ -84,7 +95,7 @@ export class MachinePasswords implements PasswordRotation {
         records
           .filter(({ id }) => isDatabaseServer(id))
           .map(async ({ id, host, port }) => {
-            const url = connectionUrl({ user: adminUser, password, host, port });
+            const url = connectionUrl({ user, password, host, port });
             return isSo(await probeDatabase(url, ANSWER_TIMEOUT, limit)) ? [] : [id];
           }),
       );

@@ -10,6 +10,7 @@ import { isTemporaryFile } from '../../base/files.ts';
 import {
   adminUser,
   heartbeatUser,
+  isDeclaredUser,
   migratorUser,
   replicaUser,
   serviceUser,
@@ -44,6 +45,7 @@ export function parseAccounts(database: string, files: AccountFiles): DatabaseAc
     admin: account(adminUser),
     migrator: account(migratorUser),
     services: users.filter((user) => user.startsWith(serviceUser(''))).map(account),
+    ...(users.some(isDeclaredUser) && { declared: users.filter(isDeclaredUser).map(account) }),
     ...(files[heartbeatUser] === undefined
       ? {}
       : {
@@ -61,7 +63,7 @@ function rotatingPasswords(user: string, files: AccountFiles): Pick<Account, 'al
   return also.length === 0 ? {} : { also };
 }
 
-/** Returns the same accounts with their current passwords from the files. */
+/** Returns the same accounts with their current passwords, and the declared ones, from the files. */
 export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountFiles): DatabaseAccounts {
   const now = (account: Account): Account => ({
     user: account.user,
@@ -69,13 +71,28 @@ export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountF
     ...rotatingPasswords(account.user, files),
   });
   const { admin, migrator, services } = accounts;
-  return { ...accounts, admin: now(admin), migrator: now(migrator), services: services.map(now) };
+  const declared = accountFileNames(files)
+    .filter(isDeclaredUser)
+    .map((user) => now({ user, password: '' }));
+  return {
+    ...accounts,
+    admin: now(admin),
+    migrator: now(migrator),
+    services: services.map(now),
+    ...(declared.length > 0 && { declared }),
+  };
 }
 
 /** Returns the files that would hold these accounts. */
-export function filesOf({ admin, migrator, services, members }: DatabaseAccounts): AccountFiles {
+export function filesOf({
+  admin,
+  migrator,
+  services,
+  declared = [],
+  members,
+}: DatabaseAccounts): AccountFiles {
   const others = members === undefined ? [] : [...members.replicas, members.heartbeat];
-  const all = [admin, migrator, ...services, ...others];
+  const all = [admin, migrator, ...services, ...declared, ...others];
   return Object.fromEntries(
     all.flatMap(({ user, password, also = [] }) => [
       [user, password],
@@ -89,6 +106,7 @@ export function accountFileNames(files: AccountFiles): string[] {
   const isAccount = (name: string): boolean =>
     [adminUser, migratorUser, heartbeatUser].includes(name) ||
     name.startsWith(serviceUser('')) ||
+    isDeclaredUser(name) ||
     name.startsWith(replicaUser(''));
   return Object.keys(files)
     .filter((name) => isAccount(name) && !isTemporaryFile(name))

@@ -183,6 +183,7 @@ export class DatabaseAgent {
       },
       desired: () => this.#desiredServer(),
       beforeStart: async () => this.#guard?.beforeStart(),
+      output,
       clock,
       onChange: () => {
         this.#logState();

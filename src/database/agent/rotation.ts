@@ -40,6 +40,11 @@ export function revokeOldValues(files: AccountFiles): FileChanges {
   return Object.fromEntries(adminLast(replaced(files)).map((name) => [BEFORE + name, null]));
 }
 
+/** Replaces one password in a single step, along with those of an interrupted rotation. */
+export function replaceValue(name: string): FileChanges {
+  return { [NEXT + name]: null, [BEFORE + name]: null, [name]: newValue(name) };
+}
+
 /**
  * On a machine the files change one by one, and an agent may read them in between. The administrator's password tells
  * whether a server has applied the whole step, so it changes last.

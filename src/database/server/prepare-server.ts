@@ -4,6 +4,7 @@ import { relative } from 'node:path';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { replaceFile } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
+import { serverLimits } from '../account-limits.ts';
 import { accountsSql, anyHost, localHosts, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { continueSequence, noteUnloggedStart } from '../backup/binlog-files.ts';
 import { makeGroupCertificate } from '../cluster/group-certificate.ts';
@@ -77,7 +78,7 @@ export async function prepareServer(
     runsAsRoot: process.getuid?.() === 0,
   });
   await writeFile(paths.defaults, defaultsFile, { mode: 0o600 });
-  const accounts = accountsSql(desired.accounts, hostsOf(location));
+  const accounts = accountsSql(limitedAccounts(desired), hostsOf(location));
   // Each server has its own accounts, so these statements are neither replicated nor archived.
   const own = `SET SESSION sql_log_bin = 0;\n${desired.galera === undefined ? '' : `${WSREP_OFF};\n`}`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
@@ -121,13 +122,22 @@ async function prepareCertificate(
 
 /** Returns the variables that the server gets by `SET GLOBAL`. */
 export function variablesOf({
+  accounts,
   memory,
   settings,
   replication,
   galera,
   startsFenced,
 }: DesiredServer): DatabaseSettings {
-  return globalVariables({ memory, settings, startsFenced, isMember: (replication ?? galera) !== undefined });
+  return {
+    max_connections: String(serverLimits(accounts, settings).maxConnections),
+    ...globalVariables({ memory, settings, startsFenced, isMember: (replication ?? galera) !== undefined }),
+  };
+}
+
+/** Returns the accounts with the limits that follow from the settings. */
+export function limitedAccounts({ accounts, settings }: DesiredServer): DatabaseAccounts {
+  return { ...accounts, limits: serverLimits(accounts, settings).limits };
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */

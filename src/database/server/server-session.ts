@@ -9,7 +9,7 @@ import { timedQuery } from '../timed-query.ts';
 export type ServerRow = Readonly<Record<string, string | number | null>>;
 
 /** Holdfast's sessions keep MariaDB's defaults of the variables that `database.settings` could turn against them. */
-export const OWN_SESSION = `SET SESSION sql_mode = '${SQL_MODE}', wait_timeout = 28800, lock_wait_timeout = 86400, idle_transaction_timeout = 0`;
+export const OWN_SESSION = `SET SESSION sql_mode = '${SQL_MODE}', wait_timeout = 28800, lock_wait_timeout = 86400, idle_transaction_timeout = 0, slow_query_log = 0`;
 
 export class ServerSession {
   readonly #connection: Connection;

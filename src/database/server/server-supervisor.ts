@@ -8,21 +8,23 @@ import { createConnection } from 'mysql2/promise';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
-import { shareInUse, type LimitUse } from '../../base/limit-use.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { skipCausalReads } from '../causal-reads.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
-import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
+import { probeDatabase, type ConnectionUse, type DatabaseProbeResult } from '../probe.ts';
 import { givenSettingsFile, LiveSettings } from '../settings/live-settings.ts';
+import { QueryLogs } from '../settings/query-logs.ts';
 import { errorNumber } from '../server-error.ts';
 import { dynamicSettings } from '../settings/restart-settings.ts';
 import type { Query } from '../settings/set-variables.ts';
 import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { timedQuery } from '../timed-query.ts';
+import { connectionWarning, countByUserFrom, IS_FULL } from './connection-warning.ts';
 import {
   hostsOf,
+  limitedAccounts,
   prepareServer,
   routinesSql,
   variablesOf,
@@ -43,6 +45,8 @@ export interface ServerSupervisorDependencies {
   readonly desired: () => Promise<DesiredServer>;
   /** Called when the data directory exists, just before the process is started. */
   readonly beforeStart?: () => Promise<void>;
+  /** Receives the entries of the query logs. */
+  readonly output?: (text: string) => unknown;
   /** A clock in ms whose origin does not change while the server runs. */
   readonly clock: () => number;
   readonly onChange: () => void;
@@ -77,8 +81,11 @@ export class ServerSupervisor {
    */
   #tables: string | undefined;
   #live: LiveSettings | undefined;
+  readonly #queryLogs: QueryLogs;
   #probedAt = -Infinity;
-  #counted: { readonly connections?: LimitUse | undefined; readonly until: number } = { until: -Infinity };
+  #counted: { readonly connections?: ConnectionUse | undefined; readonly until: number } = {
+    until: -Infinity,
+  };
   /** The file's dynamic settings that were last tried on the running server. */
   settings: DatabaseSettings | undefined;
   /** The MariaDB version at the most recent start attempt. */
@@ -86,6 +93,7 @@ export class ServerSupervisor {
 
   constructor(deps: ServerSupervisorDependencies) {
     this.#deps = deps;
+    this.#queryLogs = new QueryLogs(serverPaths(deps.place.folder).data, (text) => deps.output?.(text));
   }
 
   /** The accounts of the running server, once it has responded. */
@@ -163,7 +171,7 @@ export class ServerSupervisor {
     this.version = version;
     await this.#deps.beforeStart?.();
     await process.start(command);
-    this.#given = desired;
+    this.#given = { ...desired, accounts: limitedAccounts(desired) };
     this.#counted = { until: -Infinity };
     [this.#tables, this.#live, this.settings] = [undefined, undefined, undefined];
     this.#watch?.reset();
@@ -186,9 +194,18 @@ export class ServerSupervisor {
     if (isFirst) await process.noteReady(clock());
     const desired = readDesired();
     // The settings go first, because a change of the accounts may replace the password in the URL.
-    const problem =
-      (await this.#followSettings(url, desired)) ?? connectionWarning(this.#counted.connections);
-    return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url, desired)) };
+    const live = (this.#live ??= new LiveSettings(givenSettingsFile(this.#deps.place)));
+    const ofSettings = await this.#followSettings(url, desired, live);
+    const ofAccounts = await this.#followAccounts(url, desired);
+    const tried = await desired.then(
+      ({ settings }) => dynamicSettings(settings),
+      () => this.settings,
+    );
+    if (live === this.#live) this.settings = tried;
+    // A log that cannot be read is no fault of the server, and is tried again at the next probe.
+    await this.#queryLogs.forward(tried).catch(() => undefined);
+    const problem = ofSettings ?? connectionWarning(this.#counted.connections, this.#given?.accounts.limits);
+    return { state: 'ready', ...defined({ problem }), ...ofAccounts };
   }
 
   async #connect(url: string, signal: AbortSignal): Promise<DatabaseProbeResult> {
@@ -203,7 +220,10 @@ export class ServerSupervisor {
   }
 
   async #probeAndCount(url: string, signal: AbortSignal): Promise<DatabaseProbeResult> {
-    const answer = await probeDatabase(url, PROBE_TIMEOUT, signal, { countsConnections: true });
+    const answer = await probeDatabase(url, PROBE_TIMEOUT, signal, {
+      countsConnections: true,
+      byUserFrom: countByUserFrom(this.#given?.accounts.limits),
+    });
     if (answer.answers) {
       const { connections } = answer;
       const interval = connections === undefined ? FAILED_COUNT_INTERVAL : COUNT_INTERVAL;
@@ -213,14 +233,19 @@ export class ServerSupervisor {
   }
 
   /** Applies the dynamic settings that have changed, and returns what is wrong. */
-  async #followSettings(url: string, desired: Promise<DesiredServer>): Promise<string | undefined> {
-    const live = (this.#live ??= new LiveSettings(givenSettingsFile(this.#deps.place)));
+  async #followSettings(
+    url: string,
+    desired: Promise<DesiredServer>,
+    live: LiveSettings,
+  ): Promise<string | undefined> {
     try {
       const next = await desired;
-      const variables = variablesOf({ ...(this.#given ?? next), settings: next.settings });
-      const problem = await live.follow(variables, (work) => asAdministrator(url, work));
-      if (live === this.#live) this.settings = dynamicSettings(next.settings);
-      return problem;
+      const variables = variablesOf({
+        ...(this.#given ?? next),
+        settings: next.settings,
+        accounts: next.accounts,
+      });
+      return await live.follow(variables, (work) => asAdministrator(url, work));
     } catch (error) {
       return `the settings could not be changed, so the previous ones stay active: ${messageOf(error)}`;
     }
@@ -231,14 +256,19 @@ export class ServerSupervisor {
     const { place, onChange } = this.#deps;
     try {
       const next = await desired;
-      const before = this.#given;
+      const [before, accounts] = [this.#given, limitedAccounts(next)];
+      const given = { ...(before ?? next), accounts };
       const hosts = hostsOf(place);
       const changes =
         before === undefined
-          ? adoptAccountsSql(next.accounts, hosts)
-          : accountsChangeSql(before.accounts, next.accounts, hosts);
+          ? adoptAccountsSql(accounts, hosts)
+          : accountsChangeSql(before.accounts, accounts, hosts);
       const tables = await tablesFingerprint(serverPaths(place.folder).data);
-      if (changes.length === 0 && tables === this.#tables) return {};
+      if (changes.length === 0 && tables === this.#tables) {
+        // A declared account's password and its entry in the policy come and go in either order.
+        if (before === this.#given) this.#given = given;
+        return {};
+      }
       const local = next.galera === undefined ? [] : [WSREP_OFF];
       const routines = routinesSql(next.accounts.database, hosts);
       const updates = [...changes, ...(this.#tables === undefined ? routines : [])];
@@ -247,7 +277,7 @@ export class ServerSupervisor {
         return execute(url, [...local, 'REPAIR LOCAL TABLE mysql.proc', ...routines, SYNC_TABLE_PRIVILEGES]);
       });
       this.#tables = tables;
-      this.#given = { ...(before ?? next), accounts: next.accounts };
+      this.#given = given;
       if (changes.length > 0) onChange();
       return {};
     } catch (error) {
@@ -256,15 +286,6 @@ export class ServerSupervisor {
       };
     }
   }
-}
-
-const FEWER_CONNECTIONS = 'reduce the connection pool of each service, or raise it in database.settings';
-const IS_FULL = `it has reached max_connections, so new clients get error 1040: ${FEWER_CONNECTIONS}`;
-
-function connectionWarning(connections: LimitUse | undefined): string | undefined {
-  const share = connections && shareInUse(connections);
-  if (share === 'all') return IS_FULL;
-  return share && `${share} max_connections (${connections?.most}) are in use: ${FEWER_CONNECTIONS}`;
 }
 
 /** @param isFirst the server has not responded since it started */
@@ -293,8 +314,8 @@ async function asAdministrator<Result>(
   connection.on('error', () => undefined);
   try {
     await skipCausalReads(connection, CHANGE_TIMEOUT);
-    // Each member has its own accounts, so these statements are not replicated.
-    await connection.query(`${OWN_SESSION}, sql_log_bin = 0`);
+    // Each member has its own accounts, so these statements are not replicated. Their password hashes stay out of the general log.
+    await connection.query(`${OWN_SESSION}, sql_log_bin = 0, sql_log_off = 1`);
     const result = await work((sql) => timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT }));
     await connection.end();
     return result;

@@ -10,6 +10,7 @@ import { withTemporaryServer } from '../server/temporary-server.ts';
 import { redoLogProblem } from '../storage/redo-log.ts';
 import { installedZones } from '../time-zones/installed-zones.ts';
 import { globalVariables, MAX_CONNECTIONS } from './default-settings.ts';
+import { QUERY_LOG_SWITCHES } from './query-logs.ts';
 import { restartSettings } from './restart-settings.ts';
 import { readVariables, setVariables, valueProblem, type Query, type Variable } from './set-variables.ts';
 import { optionLines } from './setting-syntax.ts';
@@ -75,12 +76,19 @@ async function tryOnServer(
 async function problemsOf({ settings, memory }: Trial, query: Query): Promise<Map<string, string>> {
   const variables = await readVariables(query);
   const problems = new Map<string, string>();
-  for (const [name, value] of Object.entries(restartSettings(settings))) {
+  // The temporary server lacks the log tables, which MariaDB opens even to log to a file. So these are checked, and not set.
+  const isLogSwitch = ([name]: readonly [string, string]): boolean => QUERY_LOG_SWITCHES.includes(name);
+  for (const [name, value] of [
+    ...Object.entries(restartSettings(settings)),
+    ...Object.entries(settings).filter(isLogSwitch),
+  ]) {
     const variable = variables.get(name);
     const problem = variable && valueProblem(variable, value);
     if (problem !== undefined) problems.set(name, problem);
   }
-  const changes = Object.entries(globalVariables({ memory, settings, isMember: true }));
+  const changes = Object.entries(globalVariables({ memory, settings, isMember: true })).filter(
+    (change) => !isLogSwitch(change),
+  );
   for (const [name, problem] of await setVariables(query, changes)) problems.set(name, problem);
   for (const name of Object.keys(settings))
     if (!variables.has(name)) problems.set(name, unknown(name, variables));

@@ -1,8 +1,12 @@
 /** Holdfast's own values of dynamic variables, and the changes that bring a server from one set to another. Pure. */
 import { settingNumber, type DatabaseSettings } from '../../app/database-settings.ts';
+import { queryLogFiles } from './query-logs.ts';
 import { dynamicSettings } from './restart-settings.ts';
 
+/** The value at a start, and the least that a service may use by default. account-limits.ts raises it. */
 export const MAX_CONNECTIONS = 500;
+/** This entry of the published settings is no variable. It holds the policy of account-limits.ts. */
+export const POLICY_KEY = 'holdfast_accounts';
 /** MariaDB's default. The init file and Holdfast's own sessions are written for it. */
 export const SQL_MODE =
   'STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION';
@@ -41,8 +45,9 @@ export function globalVariables({
   isMember,
   startsFenced,
 }: SettingsInput): DatabaseSettings {
-  const own = dynamicSettings(settings);
+  const { [POLICY_KEY]: _, ...own } = dynamicSettings(settings);
   return {
+    ...queryLogFiles(own),
     ...ioCapacity(memory, own),
     ...(isMember ? { sql_mode: MEMBER_SQL_MODE } : {}),
     ...own,

@@ -3,7 +3,7 @@
  * values are left out. Pure.
  */
 import type { App } from '../../../app/model.ts';
-import { adminUser, migratorUser, serviceUser } from '../../../database/accounts.ts';
+import { adminUser, declaredUser, migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { instanceCount } from '../../../scaling/instance-count.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import {
@@ -73,7 +73,13 @@ function offlineContext(app: App, { namespace, images }: OfflineRenderOptions): 
 
 /** Stands in for the user's Secret, which is assumed to be complete. */
 function accounts(app: App, name: string): Secret {
-  const users = [adminUser, migratorUser, ...app.services.map((service) => serviceUser(service.name))];
+  const declared = (app.database?.topology === 'external' ? undefined : app.database?.accounts) ?? [];
+  const users = [
+    adminUser,
+    migratorUser,
+    ...declared.map(declaredUser),
+    ...app.services.map((service) => serviceUser(service.name)),
+  ];
   const data = Object.fromEntries(users.map((user) => [user, '']));
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data };
 }

@@ -9,6 +9,7 @@ import { KEY_SEED_BYTES } from '../../../backup/settings.ts';
 import { UserError } from '../../../base/errors.ts';
 import {
   adminUser,
+  declaredUser,
   heartbeatUser,
   migratorUser,
   PASSWORD_BYTES,
@@ -142,6 +143,7 @@ function databasePasswords(input: SecretsInput): Values {
     adminUser,
     migratorUser,
     ...servicesWithAccount(app).map(({ name }) => serviceUser(name)),
+    ...(app.database.accounts ?? []).map(declaredUser),
     ...memberAccounts(input),
   ];
   const { existingSecret } = app.database;

@@ -5,7 +5,7 @@
 import type { App } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
-import { dynamicSettings } from '../../../database/settings/restart-settings.ts';
+import { publishedSettings } from '../../../database/account-limits.ts';
 import { SETTINGS_FILE, settingsText } from '../../../database/settings/settings-file.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { settingsVariable } from '../objects/database-objects.ts';
@@ -22,15 +22,15 @@ export function settingsChange(app: App, view: ClusterView, ref: AppRef): Config
   return { ...live, data: { ...others, ...defined({ [SETTINGS_FILE]: text }) } };
 }
 
-function desiredText({ database }: App): string | undefined {
-  return database?.topology === 'external' ? undefined : settingsText(dynamicSettings(database?.settings));
+function desiredText(app: App): string | undefined {
+  return settingsText(publishedSettings(app));
 }
 
 export function recordMap(view: ClusterView, { namespace, name }: AppRef): ConfigMap | undefined {
   return view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).record });
 }
 
-function publishedSettings(view: ClusterView, ref: AppRef): string | undefined {
+function publishedText(view: ClusterView, ref: AppRef): string | undefined {
   return recordMap(view, ref)?.data?.[SETTINGS_FILE];
 }
 
@@ -40,7 +40,7 @@ export function hasNewSettings(app: App, view: ClusterView, ref: AppRef): boolea
   const set = view.get('StatefulSet', { namespace: ref.namespace, name: namesOf(ref.name).database });
   const live = set && containerOf(set)?.env?.find(({ name }) => name === 'HOLDFAST_DATABASE_SETTINGS');
   const [desired] = settingsVariable(app.database);
-  return desired?.value !== live?.value || desiredText(app) !== publishedSettings(view, ref);
+  return desired?.value !== live?.value || desiredText(app) !== publishedText(view, ref);
 }
 
 /**
@@ -49,7 +49,7 @@ export function hasNewSettings(app: App, view: ClusterView, ref: AppRef): boolea
  */
 export function refreshAnnotations(pod: Pod, view: ClusterView, ref: AppRef): Record<string, string | null> {
   const secret = view.get('Secret', { namespace: ref.namespace, name: namesOf(ref.name).database });
-  const settings = publishedSettings(view, ref);
+  const settings = publishedText(view, ref);
   const present = pod.metadata.annotations ?? {};
   const desired = {
     [ANNOTATIONS.accounts]: secret?.metadata.resourceVersion ?? present[ANNOTATIONS.accounts],

@@ -3,11 +3,14 @@
  * which case it is only probed.
  */
 import { existsSync } from 'node:fs';
+import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { DatabaseSettings } from '../../../app/database-settings.ts';
 import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { sleep, untilTick } from '../../../base/sleep.ts';
+import { isDeclaredUser, type DatabaseAccounts } from '../../../database/accounts.ts';
 import { readAccountFiles, withCurrentPasswords } from '../../../database/agent/account-files.ts';
 import { swapInRestore } from '../../../database/backup/restored-data.ts';
 import { probeDatabase } from '../../../database/probe.ts';
@@ -26,7 +29,7 @@ import {
 import { volumeWarnings } from '../../../database/storage/volume-warning.ts';
 import { compareSeries, lastUsedVersion } from '../../../database/server/server-version.ts';
 import { givenSettingsFile } from '../../../database/settings/live-settings.ts';
-import { dynamicSettings, restartSettings } from '../../../database/settings/restart-settings.ts';
+import { restartSettings } from '../../../database/settings/restart-settings.ts';
 import {
   readSettings,
   settingsDigest,
@@ -52,7 +55,7 @@ import { MachineSqlProxy, type ResolvedSqlProxy } from './machine-sql-proxy.ts';
 export type ResolvedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
-  | ({ readonly sqlProxy: ResolvedSqlProxy } & (
+  | ({ readonly sqlProxy: ResolvedSqlProxy; readonly published: DatabaseSettings } & (
       | ({ readonly topology: 'single'; readonly series: string } & DesiredServer)
       | ResolvedMembers
     ));
@@ -169,23 +172,33 @@ export class MachineDatabase {
     return settingsFileBeside(this.#state.databaseRecord);
   }
 
-  async #hasNewSettings({ settings }: Pick<DesiredServer, 'settings'>): Promise<boolean> {
+  async #hasNewSettings({ published }: { readonly published: DatabaseSettings }): Promise<boolean> {
     // A file that cannot be read is written again.
-    const published = await readSettings(this.#settingsFile).catch(() => undefined);
-    return !isDeepStrictEqual(published, dynamicSettings(settings));
+    return !isDeepStrictEqual(await readSettings(this.#settingsFile).catch(() => undefined), published);
   }
 
   /** Publishes the dynamic settings, and waits until the running servers have applied them. */
   async applySettings(prepared: ResolvedDatabase): Promise<void> {
     if (!('memory' in prepared) || !(await this.#hasNewSettings(prepared))) return;
-    const settings = dynamicSettings(prepared.settings);
+    const settings = prepared.published;
     this.#isApplying = true;
     try {
+      await this.#removeUndeclared(prepared.accounts);
       await writeJson(this.#settingsFile, settings);
       if (prepared.topology === 'single') this.#server.change();
       else await this.#members.untilSettings(settingsDigest(settings));
     } finally {
       this.#isApplying = false;
+    }
+  }
+
+  /** An account that is declared again must not get its former password back. */
+  async #removeUndeclared({ declared = [] }: DatabaseAccounts): Promise<void> {
+    const folder = join(this.#state.generated, 'database');
+    for (const file of await readdir(folder)) {
+      const user = file.slice(file.indexOf('.') + 1);
+      if (isDeclaredUser(user) && declared.every((one) => one.user !== user))
+        await rm(join(folder, file), { force: true });
     }
   }
 
@@ -285,6 +298,7 @@ export class MachineDatabase {
         // it.
         removeLease(state);
       },
+      output: (text) => appendFile(logFile(state.logs, DATABASE), text, { mode: 0o600 }),
       clock: Date.now,
       onChange: this.#onChange,
       signal: this.#end.signal,

@@ -11,8 +11,10 @@ import { UserError } from '../../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../../base/files.ts';
 import { hostAndPort } from '../../../base/host-and-port.ts';
 import { requireProgram } from '../../../base/programs.ts';
+import { publishedSettings } from '../../../database/account-limits.ts';
 import {
   adminUser,
+  declaredUser,
   heartbeatUser,
   migratorUser,
   PASSWORD_BYTES,
@@ -119,6 +121,7 @@ async function singleServer(
       port,
       memory: own.memory,
       settings: own.settings,
+      published: publishedSettings(app),
       series: await installedSeries(searchPath),
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
@@ -172,6 +175,7 @@ async function severalServers(
       topology: own.topology === 'galera' ? 'galera' : 'replication',
       memory: own.memory,
       settings: own.settings,
+      published: publishedSettings(app),
       series: await installedSeries(searchPath),
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
@@ -211,14 +215,15 @@ async function sqlProxyOf(
 
 async function accountsOf(
   app: App,
-  { name }: ManagedDatabase,
+  { name, accounts = [] }: ManagedDatabase,
   state: StateFolder,
 ): Promise<DatabaseAccounts> {
   const [admin, migrator] = await Promise.all([account(state, adminUser), account(state, migratorUser)]);
   const services = await Promise.all(
     servicesWithAccount(app).map((service) => account(state, serviceUser(service.name))),
   );
-  return { database: name, admin, migrator, services };
+  const declared = await Promise.all(accounts.map((one) => account(state, declaredUser(one))));
+  return { database: name, admin, migrator, services, ...(declared.length > 0 && { declared }) };
 }
 
 async function account(state: StateFolder, user: string): Promise<Account> {

@@ -1,7 +1,14 @@
-/** A port on this machine's loopback interface, for connections that are relayed into a cluster. */
+/** A port on this machine's loopback interface, for connections that are relayed elsewhere. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { messageOf, UserError } from '../../base/errors.ts';
+import { messageOf, UserError } from '../base/errors.ts';
+
+/** Connects a client with its server, and resolves when either side has closed. */
+export type Relay = (socket: Socket, closed: AbortSignal) => Promise<void>;
+
+export interface Relaying {
+  relay(request: { readonly read?: boolean }): Promise<Relay>;
+}
 
 /**
  * Accepts connections, and closes each once `serve` has finished with it.

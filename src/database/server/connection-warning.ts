@@ -1,0 +1,37 @@
+/** Says who uses up a server's connections. The texts hold no count of them, so they stay the same while it varies. Pure. */
+import { listed } from '../../base/format.ts';
+import { shareInUse } from '../../base/limit-use.ts';
+import type { ServerLimits } from '../account-limits.ts';
+import { serviceOf } from '../accounts.ts';
+import type { ConnectionUse } from '../probe.ts';
+
+const RAISE = 'or raise database.settings.max_connections';
+export const IS_FULL: string = `it has reached max_connections, so new clients get error 1040: reduce the connection pool of each service, ${RAISE}`;
+
+/** Returns the number of connections below which no service can be near its limit. */
+export function countByUserFrom(limits: ServerLimits['limits'] = {}): number {
+  const ofServices = Object.values(limits).filter(({ services }) => services.length > 0);
+  return Math.min(...ofServices.map(({ connections }) => connections)) / 2;
+}
+
+export function connectionWarning(
+  use: ConnectionUse | undefined,
+  limits: ServerLimits['limits'] = {},
+): string | undefined {
+  if (use === undefined) return undefined;
+  const crowded = Object.entries(limits).flatMap(([user, { connections, services }]) => {
+    const share = shareInUse({ used: use.byUser?.[user] ?? 0, most: connections });
+    if (share === undefined || services.length === 0) return [];
+    const who = `${listed(services.map(serviceOf))} ${services.length === 1 ? 'uses' : 'use'}`;
+    const effect = share === 'all' ? ', so further ones get error 1226' : '';
+    return [`${who} ${share} ${connections} allowed connections${effect}`];
+  });
+  if (crowded.length > 0)
+    return `${crowded.join('; ')}: look for a leak, reduce the connection pool, ${RAISE}`;
+  const share = shareInUse(use);
+  if (share === 'all') return IS_FULL;
+  return (
+    share &&
+    `${share} max_connections (${use.most}) are in use: reduce the connection pool of each service, ${RAISE}`
+  );
+}
