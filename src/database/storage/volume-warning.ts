@@ -1,14 +1,24 @@
 import type { VolumeUsage } from '../server/diagnosis.ts';
 
 const WARN_AT_PERCENT = 80;
-const ADVICE = 'free some space, or on a cluster raise database.storage';
+/** A volume that may grow does so before there is anything to warn of. */
+const GROW_AT_PERCENT = 75;
+const ADVICE = 'free some space, or on a cluster raise database.storage or database.maxStorage';
 
 /** Returns a warning if the volume is filling up. The percentage is the one that `df` shows. Pure. */
 export function volumeWarnings(volume: VolumeUsage | undefined): string[] {
   if (volume === undefined) return [];
-  const percent = Math.ceil((100 * volume.used) / (volume.used + volume.free));
+  const percent = percentUsed(volume);
   if (!(percent >= WARN_AT_PERCENT)) return [];
   return [`its volume is ${percent} % full, and writes stop when it is full: ${ADVICE}`];
+}
+
+export function shouldGrow(volume: VolumeUsage): boolean {
+  return percentUsed(volume) >= GROW_AT_PERCENT;
+}
+
+function percentUsed({ used, free }: VolumeUsage): number {
+  return Math.ceil((100 * used) / (used + free));
 }
 
 /** Returns the likely cause of a server's failure, if its warnings say that its volume is full. */

@@ -15,6 +15,8 @@ import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
 import { hasOwnDatabase, recordSteps } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
+import { growthSteps } from './database/volume-growth.ts';
+import { storageIn } from './volumes/volume-problems.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { ConfigMapStateStore } from './state/config-map-state-store.ts';
 import { asUnreachable, lostPodSteps } from './nodes/lost-pods.ts';
@@ -133,6 +135,7 @@ export async function reconcileInputs(
   const upkeep = [
     ...lost.steps,
     ...(hasOwnDatabase(current) ? recordSteps(record) : []),
+    ...growthSteps(current, storageIn(view, known), fillingVolumes(agents, current, known)),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
     ...backupNoteSteps({ ...known, app: current, accepted }),
@@ -153,6 +156,23 @@ export async function reconcileInputs(
 
 function silentOf(nodes: ReconcileServices['nodes']): ReadonlyMap<string, number> {
   return nodes?.silent ?? new Map();
+}
+
+/** The servers are polled only if their volumes may grow. */
+function fillingVolumes(
+  agents: SingleAgents | undefined,
+  app: App | undefined,
+  {
+    view,
+    namespace,
+    name,
+  }: { readonly view: ClusterView; readonly namespace: string; readonly name: string },
+): readonly number[] {
+  const servers = app?.database !== undefined && 'maxStorage' in app.database ? databaseServers(app) : [];
+  const addresses = servers.flatMap(
+    ({ pod }) => view.get<Pod>('Pod', { namespace, name: pod })?.status?.podIP ?? [],
+  );
+  return agents?.volumes.of(`${namespace}/${name}`, addresses) ?? [];
 }
 
 function singlePod(app: App | undefined, view: ClusterView, namespace: string): Pod | undefined {

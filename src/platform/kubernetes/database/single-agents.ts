@@ -6,16 +6,21 @@ import { isDeepStrictEqual } from 'node:util';
 import { inUrl } from '../../../base/host-and-port.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
+import { shouldGrow } from '../../../database/storage/volume-warning.ts';
 import { PORTS } from '../objects/names.ts';
 import { isConditionTrue, type Pod } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
+import { FillingVolumes } from './filling-volumes.ts';
 
 /** Every new stamp causes a write to the API server, so a healthy server is polled rarely. */
 const READY_INTERVAL_MS = 60_000;
 const UNREADY_INTERVAL_MS = 2_000;
 const ANSWER_TIMEOUT_MS = 2_000;
 
-export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'>;
+export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'> & {
+  /** The size of its file system in bytes, if that is full enough to grow. */
+  readonly filling?: number | undefined;
+};
 
 /** Returns undefined when the agent at this address does not respond. */
 export type FetchAgentReport = (address: string) => Promise<AgentReport | undefined>;
@@ -23,7 +28,8 @@ export type FetchAgentReport = (address: string) => Promise<AgentReport | undefi
 export const fetchAgentReport: FetchAgentReport = async (address) => {
   const url = `http://${inUrl(address)}:${PORTS.state}/state`;
   const state = await fetchPodState(url, agentStateSchema, { timeoutMs: ANSWER_TIMEOUT_MS });
-  return state && { stamp: state.stamp, mismatch: state.mismatch, problem: state.problem };
+  const filling = state?.volume && shouldGrow(state.volume) ? state.volume.size : undefined;
+  return state && { stamp: state.stamp, mismatch: state.mismatch, problem: state.problem, filling };
 };
 
 interface Polled {
@@ -42,17 +48,20 @@ export interface SingleAgentsDependencies {
 }
 
 export class SingleAgents {
+  /** These are polled with any topology. */
+  readonly volumes: FillingVolumes;
   readonly #deps: SingleAgentsDependencies;
   readonly #polled = new Map<string, Polled>();
 
   constructor(deps: SingleAgentsDependencies) {
     this.#deps = deps;
+    this.volumes = new FillingVolumes(deps);
   }
 
   /** Returns the pod's latest report and keeps polling it. Without a pod, polling stops. */
   of(app: string, pod: Pod | undefined): AgentReport | undefined {
     if (pod?.status?.podIP !== undefined) return this.#follow(app, pod, pod.status.podIP);
-    this.forget(app);
+    this.#stop(app);
     return undefined;
   }
 
@@ -62,7 +71,7 @@ export class SingleAgents {
     const phase = `${uid} ${address} ${isReady}`;
     const before = this.#polled.get(app);
     if (before?.phase === phase) return before.report;
-    this.forget(app);
+    this.#stop(app);
     const report = before?.uid === uid ? before?.report : undefined;
     const polled = { uid, phase, end: new AbortController(), report };
     this.#polled.set(app, polled);
@@ -71,6 +80,11 @@ export class SingleAgents {
   }
 
   forget(app: string): void {
+    this.#stop(app);
+    this.volumes.of(app, []);
+  }
+
+  #stop(app: string): void {
     this.#polled.get(app)?.end.abort();
     this.#polled.delete(app);
   }

@@ -192,7 +192,7 @@ function backedUpSecrets({ app, secret, restore }: BackupInput, backup: Backup):
  * The claim is deleted with the pod.
  */
 function scratchVolume(
-  { app: { database }, provisions = () => 'near the pod' }: BackupInput,
+  { app: { name, database }, provisions = () => 'near the pod' }: BackupInput,
   { scratch, to }: Backup,
 ): Omit<Volume, 'name'> {
   if (scratch === 'node' || database === undefined || database.topology === 'external')
@@ -203,7 +203,9 @@ function scratchVolume(
   if (scratch === undefined && !usable.includes(provisions(storageClassName))) return { emptyDir: {} };
   const requests = { storage: binarySize(storage) };
   const spec = { accessModes: ['ReadWriteOnce'], ...defined({ storageClassName }), resources: { requests } };
-  return { ephemeral: { volumeClaimTemplate: { spec } } };
+  // With these labels the controller sees the claim, and grows it along with the database's.
+  const metadata = database.maxStorage === undefined ? undefined : { labels: labelsOf(name, 'backup') };
+  return { ephemeral: { volumeClaimTemplate: { ...defined({ metadata }), spec } } };
 }
 
 function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodSpec {

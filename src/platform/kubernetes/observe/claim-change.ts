@@ -21,6 +21,8 @@ export interface DesiredClaim {
   readonly at: string;
   readonly sizeKey: string;
   readonly size: number;
+  /** The size up to which it grows by itself. */
+  readonly most?: number | undefined;
   readonly storageClass: string | undefined;
 }
 
@@ -32,7 +34,13 @@ export type StorageClass = KubeObject & {
 
 export function databaseClaim(database: Database | undefined): DesiredClaim | undefined {
   if (database === undefined || database.topology === 'external') return undefined;
-  return { at: 'database', sizeKey: 'storage', size: database.storage, storageClass: database.storageClass };
+  return {
+    at: 'database',
+    sizeKey: 'storage',
+    size: database.storage,
+    most: database.maxStorage,
+    storageClass: database.storageClass,
+  };
 }
 
 /** Returns undefined when no change is both needed and possible. */
@@ -66,20 +74,18 @@ export function impossibleChange(
   return sizeProblem(desired, claim.spec, canGrow(present, classes));
 }
 
-function sizeProblem(
-  { at, sizeKey, size }: DesiredClaim,
-  { resources, storageClassName = '' }: ClaimSpec,
-  mayGrow: boolean,
-): string | undefined {
-  const present = quantity(resources?.requests?.storage);
-  if (present === undefined || present === size) return undefined;
-  const [asked, has] = [`${at}.${sizeKey} is ${binarySize(size)}`, binarySize(present)];
-  if (present > size)
-    return `${asked}, but the volume has ${has} and never shrinks. Write ${sizeKey}: ${has}`;
+function sizeProblem(desired: DesiredClaim, spec: ClaimSpec, mayGrow: boolean): string | undefined {
+  const { at, sizeKey, size, most = size } = desired;
+  const { resources, storageClassName } = spec;
+  const present = quantity(resources?.requests?.storage) ?? most;
+  const [key, value] = present < size || desired.most === undefined ? [sizeKey, size] : ['maxStorage', most];
+  if (present === value) return undefined;
+  const [asked, has] = [`${at}.${key} is ${binarySize(value)}`, binarySize(present)];
+  if (present > value) return `${asked}, but the volume has ${has} and never shrinks. Write ${key}: ${has}`;
   if (mayGrow) return undefined;
   return (
     `${asked}, but the storage class ${storageClassName} does not let the volume grow beyond ` +
-    `${has}. Write ${sizeKey}: ${has}, or have the class allow it: ` +
+    `${has}. Write ${key}: ${has}, or have the class allow it: ` +
     `kubectl patch storageclass ${storageClassName} --patch '{"allowVolumeExpansion":true}'`
   );
 }
