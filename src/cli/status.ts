@@ -9,6 +9,7 @@ import { backupWarnings, targetFlags } from '../client/problems.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { failedCanaries, isMigrating, lockWaits, slowerStatements } from './display/database-causes.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, renderStatus } from './display/render-status.ts';
@@ -80,10 +81,15 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
     ].join('\n');
   });
   const hint = await schemaHint(found, (id, lines) => client.lastLines(id, lines));
+  const target = targetOf(options, context);
+  const mayWait = isMigrating(found) || ['preparing', 'failed'].includes(found.backup?.state ?? '');
+  const waits = mayWait ? (await lockWaits(target)).map(({ text }) => text) : [];
+  const slower = await Promise.all(failedCanaries(found).map((service) => slowerStatements(service, target)));
+  const causes = [...new Set(waits), ...slower.flat()].join('\n') || undefined;
   return [
     withTargetFlags(renderStatus(found, Date.now(), paint), targetFlags(options)),
     ...(await Promise.all(outputs)),
-    ...[hint, comparisonNote(found, options), ...backupWarnings(found, options)].flatMap((text) =>
+    ...[causes, hint, comparisonNote(found, options), ...backupWarnings(found, options)].flatMap((text) =>
       text === undefined ? [] : ['', paint('yellow', text)],
     ),
   ].join('\n');

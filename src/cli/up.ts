@@ -67,6 +67,7 @@ async function foreground(running: RunningApplication, call: UpCall): Promise<nu
     until: isDecided,
     quit,
     pace: local.pace,
+    target: targetOf(options, context),
   });
   forget();
   const status = running.status();
@@ -111,7 +112,7 @@ async function applyToRunning(call: UpCall): Promise<number> {
 }
 
 function followUp(
-  { local, context }: UpCall,
+  { local, options, context }: UpCall,
   poll: () => Promise<AppStatus | undefined>,
   {
     release,
@@ -120,7 +121,11 @@ function followUp(
 ): Promise<AppStatus | undefined> {
   const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]);
   const progress = new Progress(context.stderr);
-  return followRelease(poll, { progress, until: isDecided, quit, pace: local.pace }, release);
+  return followRelease(
+    poll,
+    { progress, until: isDecided, quit, pace: local.pace, target: targetOf(options, context) },
+    release,
+  );
 }
 
 function isActive({ migrations, problem }: AppStatus): boolean {

@@ -6,6 +6,7 @@ import type { InspectOptions } from '../app/init/compose/inspect-compose.ts';
 import type { AppClient, LedgerAccess, Target } from './app-client.ts';
 import type { ShowProgress } from './backup/backup-access.ts';
 import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';
+import type { ActivityAccess } from './database/activity.ts';
 import type { Finding } from './finding.ts';
 import type { Output } from './machine/private-output.ts';
 import type { OneOffCommand } from './one-off-command.ts';
@@ -93,6 +94,14 @@ export async function connectLedger(target: Target): Promise<LedgerAccess> {
     checkpoints: () => Promise.resolve(undefined),
     seed: async () => (await own()).seed(),
   };
+}
+
+/** Reaches what the database does. On a machine it works without the controller. */
+export function connectActivity(target: Target): Promise<ActivityAccess> {
+  return onPlatform(target, {
+    machine: async () => (await import('./machine/activity.ts')).machineActivity(target),
+    cluster: async () => (await import('./kubernetes/activity.ts')).clusterActivity(target),
+  });
 }
 
 /** Reaches the user's secrets. The application does not have to exist yet. */

@@ -2,6 +2,7 @@
 import { EXIT_FAILED } from '../base/errors.ts';
 import { createLogger, type Log } from '../base/log.ts';
 import { groupCertificate } from '../database/agent/account-files.ts';
+import { activityApi } from '../database/agent/activity-api.ts';
 import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
@@ -45,7 +46,7 @@ async function runAgent(context: DaemonContext): Promise<number> {
   const api = agentApi(agent, membership?.self, backup).get(ADDRESS_PATH, (c) =>
     c.text(c.env.incoming.socket.localAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? ''),
   );
-  const server = await serveAgentApi(api, {
+  const server = await serveAgentApi(api.route('/', activityApi(settings)), {
     port: settings.probePort,
     host: settings.host,
     certificate,

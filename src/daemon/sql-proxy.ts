@@ -6,6 +6,8 @@ import { serve } from '../base/calls/serve.ts';
 import { textIn } from '../base/environment.ts';
 import { createLogger } from '../base/log.ts';
 import type { Account } from '../database/accounts.ts';
+import { rankQueries } from '../database/activity/query-ranking.ts';
+import { QueryStore } from '../database/activity/query-store.ts';
 import { parseAccounts, readAccountFiles } from '../database/agent/account-files.ts';
 import { passwordHashes, type PasswordHashes } from '../database/proxy/protocol/handshake.ts';
 import { singleServerFeed } from '../database/proxy/routing/news-feed.ts';
@@ -45,11 +47,13 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
     clock,
     log,
   });
+  const queries = new QueryStore(Date.now());
   const proxy = new SqlProxy({
     routes,
     passwords: (user) => accounts().hashes.get(user) ?? [],
     isEncrypted: false,
     primaryWait: () => target.primaryWait,
+    statistics: { version: '', report: (service, report) => queries.add(service, report, Date.now()) },
     clock,
     log,
   });
@@ -70,6 +74,16 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
       single.resume();
     },
     counts: () => proxy.counts,
+    instances: () =>
+      Object.fromEntries(
+        proxy.sessions.flatMap(({ server, label }) =>
+          server && label ? [[String(server.localPort), label.instance]] : [],
+        ),
+      ),
+    async queries(request, schemaChangedAt) {
+      await proxy.recorder?.flush();
+      return rankQueries(queries, request, { now: Date.now(), schemaChangedAt });
+    },
   };
   await control.retarget(start);
   for (const [role, port] of Object.entries(start.ports)) await proxy.listen(role as Role, HOST, port);

@@ -18,6 +18,7 @@ import { noBackup, type BackupAccess } from '../../client/backup/backup-access.t
 import { connect } from '../../client/connect.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
+import { tellOfLockWaits } from '../display/database-causes.ts';
 import { StepProgress } from '../display/step-progress.ts';
 
 export interface KeyOptions extends CommonOptions {
@@ -141,12 +142,16 @@ export async function backupNow(options: BackupNowOptions, context: CommandConte
   const { id, time, startedAt, gtid, bytes, volumes } = await withAccess(
     options,
     context,
-    async (access, { show }) => ({
-      ...(await access.run('base', request, show)),
-      volumes: await access.run('snapshots', {}, show).catch((error: unknown) => {
-        throw new OperationError(`the base backup is stored, but not every volume: ${messageOf(error)}`);
-      }),
-    }),
+    async (access, progress) => {
+      const target = progress.targetOf(options);
+      using _ = tellOfLockWaits(target, target.notify);
+      return {
+        ...(await access.run('base', request, progress.show)),
+        volumes: await access.run('snapshots', {}, progress.show).catch((error: unknown) => {
+          throw new OperationError(`the base backup is stored, but not every volume: ${messageOf(error)}`);
+        }),
+      };
+    },
   );
   const lines = [
     `The base backup ${id} is stored: ${megabytes(bytes)} in ${duration(time - startedAt)}.`,

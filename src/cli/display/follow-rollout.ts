@@ -5,7 +5,7 @@ import { isDecided } from '../../client/readiness.ts';
 import type { Rollout } from '../../client/rollout.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { settleBackup } from '../backup/settle-backup.ts';
-import type { CommandContext, CommonOptions } from '../command.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { durationOf } from '../duration-option.ts';
 import { followRelease } from './follow.ts';
 import { printBackupWarnings } from './backup-warnings.ts';
@@ -47,7 +47,11 @@ export async function followRollout(
   };
   const quit = AbortSignal.any([limit, context.interrupted]);
   try {
-    const status = await followRelease(poll, { progress, until: isDecided, quit, pace }, rollout.release);
+    const status = await followRelease(
+      poll,
+      { progress, until: isDecided, quit, pace, target: targetOf(options, context) },
+      rollout.release,
+    );
     const code = report(status && (await settleBackup(status, options, context)), options, context);
     if (code !== 0 && status !== undefined)
       for (const text of (await rollout.healthOutput?.(status)) ?? []) print(context, text, 'stderr');

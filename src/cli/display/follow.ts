@@ -1,8 +1,10 @@
 /** Polls the status and shows progress. */
 import { OperationError } from '../../base/errors.ts';
+import type { Target } from '../../client/app-client.ts';
 import { untilOldUsersLeave } from '../../client/readiness.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';
 
 export interface FollowSettings {
@@ -11,6 +13,8 @@ export interface FollowSettings {
   readonly quit: AbortSignal;
   /** The polling interval, in ms. */
   readonly pace: number;
+  /** With it, the database is asked what holds up a migration, and what a failed canary ran more slowly. */
+  readonly target?: Target;
 }
 
 /**
@@ -19,15 +23,19 @@ export interface FollowSettings {
  */
 export async function follow(
   look: () => Promise<AppStatus | undefined>,
-  { progress, until, quit, pace }: FollowSettings,
+  { progress, until, quit, pace, target }: FollowSettings,
 ): Promise<AppStatus | undefined> {
   let status: AppStatus | undefined;
+  const note = (text: string): void => progress.note(text);
+  using _ = target && tellOfLockWaits(target, note, () => status !== undefined && isMigrating(status));
   while (!quit.aborted) {
     status = (await look()) ?? status;
     progress.show(status);
     if (status !== undefined && until(status)) break;
     await sleep(pace, quit);
   }
+  if (target !== undefined && status !== undefined && !quit.aborted)
+    for (const service of failedCanaries(status)) (await slowerStatements(service, target)).forEach(note);
   return status;
 }
 

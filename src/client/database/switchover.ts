@@ -156,7 +156,7 @@ function failureOf(
   const isRefused = requested !== to && state === 'active';
   if (!isRefused && !isLate) return undefined;
   if (obstacle !== null)
-    return `the switchover was given up, and ${primary ?? ''} stays the primary: ${obstacle}. Try again when it has finished`;
+    return `the switchover was given up, and ${primary ?? ''} stays the primary: ${obstacle}. Try again when it has finished; see: holdfast database top`;
   return isRefused
     ? `${to} cannot be promoted: it does not respond, or has not caught up. See: holdfast database status`
     : `${to} was not promoted in time. See: holdfast database status`;

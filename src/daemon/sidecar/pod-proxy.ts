@@ -7,6 +7,8 @@ import { passwordHashes } from '../../database/proxy/protocol/handshake.ts';
 import { remoteNews } from '../../database/proxy/routing/remote-news.ts';
 import { Routes } from '../../database/proxy/routing/routes.ts';
 import { SqlProxy } from '../../database/proxy/sql-proxy.ts';
+import { VERSION_LENGTH } from '../../database/proxy/statistics/instance-label.ts';
+import { sendReport } from '../../database/proxy/statistics/remote-reports.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { PROXY_HOST, type SqlProxySettings } from '../../platform/kubernetes/objects/sql-proxy-settings.ts';
 import { addressBehind, addressesOf, keepSeeding } from './find-agents.ts';
@@ -15,7 +17,7 @@ const clock = (): number => performance.now();
 
 /** Listens until the signal is aborted. */
 export async function serveSqlProxy(
-  { direct, anyAgent, primaryWait }: SqlProxySettings,
+  { direct, anyAgent, primaryWait, service, revision }: SqlProxySettings,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
@@ -34,6 +36,15 @@ export async function serveSqlProxy(
     passwords: (user) => (user === direct.user ? hashes : []),
     isEncrypted: true,
     primaryWait: () => primaryWait,
+    statistics: {
+      version: revision.slice(0, VERSION_LENGTH),
+      report: (_, report) =>
+        sendReport(
+          routes.agentHosts.map((host) => ({ host, port: PORTS.state })),
+          direct.password,
+          { ...report, service },
+        ),
+    },
     clock,
     log,
   });
@@ -57,6 +68,7 @@ export async function serveSqlProxy(
     await keepSeeding(seeding, signal);
   } finally {
     metrics.close().closeAllConnections();
+    await proxy.recorder?.flush();
     proxy.close();
   }
 }

@@ -1,5 +1,5 @@
 /** Summarizes a database's activity from repeated samples of its process list. Pure. */
-import { statementShape } from './statement-shape.ts';
+import { shortened, statementShape } from './statement-shape.ts';
 
 /** One row of MariaDB's process list. */
 export interface ProcessListEntry {
@@ -102,5 +102,5 @@ function busiestOf(executing: readonly ProcessListEntry[]): BusyStatement | unde
   if (most === undefined) return undefined;
   const times = most[1].map(({ time }) => time).toSorted((a, b) => a - b);
   const time = (times[Math.floor(times.length * QUANTILE)] ?? 0) / QUANTILE;
-  return { statement: most[0], active: most[1].length, time };
+  return { statement: shortened(most[0], 160), active: most[1].length, time };
 }

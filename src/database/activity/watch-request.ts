@@ -5,6 +5,8 @@ import type { Account } from '../accounts.ts';
 
 /** A custom header is needed because the Kubernetes API server consumes `authorization`. */
 export const PROOF_HEADER = 'x-holdfast-proof';
+/** The path of the calls about an agent's connections and statements. */
+export const ACTIVITY_PATH = '/activity';
 /** The longest sampling period that can be requested, in ms. */
 export const LONGEST_WATCH = 60_000;
 

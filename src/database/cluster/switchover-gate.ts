@@ -6,7 +6,7 @@
 import { errorNumber } from '../server-error.ts';
 import type { DatabaseLease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import type { ServerRow, ServerSession } from '../server/server-session.ts';
 import type { ClientDrain } from '../proxy/routing/news-feed.ts';
 
 /** How long a switchover waits for long writes before it gives up, in ms. */
@@ -20,10 +20,18 @@ const LONG_WRITE = `SELECT ID AS id, USER AS user FROM information_schema.PROCES
   WHERE TIME >= 1 AND USER <> 'system user' AND STATE NOT LIKE 'Waiting for semi-sync%'
     AND INFO RLIKE '^[[:space:]]*(INSERT|UPDATE|DELETE|REPLACE|LOAD|ALTER|CREATE|DROP|OPTIMIZE)' ORDER BY TIME DESC LIMIT 1`;
 
+/** Every write, and `LOCK TABLES` for writing, holds this lock, which `read_only` waits for. */
+const WRITE_LOCK = `SELECT ID AS id, USER AS user FROM information_schema.METADATA_LOCK_INFO
+  JOIN information_schema.PROCESSLIST ON ID = THREAD_ID WHERE LOCK_TYPE = 'Backup lock' AND TIME_MS >= 500 ORDER BY TIME_MS DESC LIMIT 1`;
+
 /** Describes the longest-running write, if it has run for at least a second. */
 export async function longWrite(session: ServerSession): Promise<string | undefined> {
   const [row] = await session.rows(LONG_WRITE);
-  return row && `a long write is running (connection ${row['id']} of ${row['user']})`;
+  return row && `a long write is running (${named(row)})`;
+}
+
+function named({ id, user }: ServerRow): string {
+  return `connection ${id} of ${user}`;
 }
 
 /** Whether a server has the primary's values. While it is `pending`, the primary is finding that out or repairing the server. */
@@ -112,7 +120,11 @@ export class SwitchoverGate {
     } catch (error) {
       if (errorNumber(error) !== LOCK_WAIT_TIMEOUT) throw error;
       this.#nextTry = this.#deps.clock() + this.#deps.keeper.stretch(PAUSE);
-      await this.#wait('a write or a table lock does not finish', lease);
+      const [holder] = await session.rows(WRITE_LOCK).catch(() => []);
+      await this.#wait(
+        `a write or a table lock does not finish${holder === undefined ? '' : ` (${named(holder)})`}`,
+        lease,
+      );
       return false;
     }
   }

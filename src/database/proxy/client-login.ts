@@ -20,6 +20,7 @@ import {
   type PasswordHashes,
 } from './protocol/handshake.ts';
 import { HEADER, packet, ProtocolError, ServerError } from './protocol/packets.ts';
+import { withoutLabel, type InstanceLabel } from './statistics/instance-label.ts';
 
 /** Returns the valid passwords of an account, the current one first. */
 export type Passwords = (user: string) => readonly PasswordHashes[];
@@ -27,6 +28,7 @@ export type Passwords = (user: string) => readonly PasswordHashes[];
 /** A client that has proved its password, and waits for the response. */
 export interface Admission {
   readonly login: Login;
+  readonly label: InstanceLabel | undefined;
   /** The scramble that the client uses for a `COM_CHANGE_USER`. */
   readonly scramble: Buffer;
   /** The sequence number of the response. */
@@ -130,7 +132,8 @@ export async function authenticate(
   request: LoginRequest & Pick<Admission, 'scramble' | 'sequence'>,
   passwords: Passwords,
 ): Promise<Admission> {
-  const { login } = request;
+  const { user, label } = withoutLabel(request.login.user);
+  const login = { ...request.login, user };
   let { token, scramble, sequence } = request;
   const matching = (): PasswordHashes | undefined =>
     passwords(login.user).find((one) => token !== undefined && isTokenFor(token, one, scramble));
@@ -145,5 +148,5 @@ export async function authenticate(
   if (password === undefined) throw new LoginRefused(login.user, sequence);
   const proof =
     channel.isEncrypted && identity ? certificateProof(password, scramble, identity.fingerprint) : undefined;
-  return { login, scramble, sequence, proof };
+  return { login, label, scramble, sequence, proof };
 }

@@ -43,6 +43,7 @@ export class CommandFlight implements Receiver {
   readonly shape: Shape;
   readonly #owner: FlightOwner;
   readonly #server: ServerConnection;
+  readonly startedAt = performance.now();
   #results = 0;
   hasResponded = false;
   hasFailed = false;

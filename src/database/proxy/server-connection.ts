@@ -93,6 +93,11 @@ export class ServerConnection {
     return this.#lost === undefined;
   }
 
+  /** The port that the server's process list shows. */
+  get localPort(): number | undefined {
+    return this.#socket.localPort;
+  }
+
   /** Whether the server reads more slowly than the client sends. */
   get isBackedUp(): boolean {
     return this.#socket.writableNeedDrain;

@@ -1,11 +1,13 @@
 /** What the proxy provides to its sessions. */
 import type { Passwords } from './client-login.ts';
+import type { CommandFlight } from './command-flight.ts';
 import type { Login } from './protocol/handshake.ts';
 import type { Role } from './routing/news.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { SessionState } from './state/session-state.ts';
+import type { InstanceLabel } from './statistics/instance-label.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
 /**
@@ -24,6 +26,7 @@ export interface SessionView {
   readonly id: number;
   readonly role: Role;
   readonly login: Login;
+  readonly label: InstanceLabel | undefined;
   readonly state: SessionState;
   readonly server: ServerConnection | undefined;
   isKilled: boolean;
@@ -39,6 +42,8 @@ export interface SessionHost {
   find(id: number): SessionView | undefined;
   /** With a reason, the event is logged too. */
   count(event: ProxyEvent, session?: SessionView, reason?: string): void;
+  /** A server has responded to a client's command. */
+  onResponse(session: SessionView, flight: CommandFlight): void;
   /** A session has left its server, which a drain may have waited for. */
   onSessionLeft(): void;
   onSessionClosed(session: SessionView): void;

@@ -3,6 +3,7 @@
  * and otherwise after it has waited, moved or been told of a rollback.
  */
 import { messageOf } from '../../base/errors.ts';
+import { migratorUser } from '../accounts.ts';
 import { ClientConnection } from './client-connection.ts';
 import { authenticate, LoginRefused, type Admission, type ClientLogin } from './client-login.ts';
 import { CommandFlight, textOf, type ClientCommand, type FlightOwner } from './command-flight.ts';
@@ -31,6 +32,7 @@ import { INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
 import { CommandReader } from './read-command.ts';
 import type { Role } from './routing/news.ts';
 import type { Route, Verdict } from './routing/route-table.ts';
+import { withSchemaChangeRetries } from './schema-change-retries.ts';
 import { ServerLost, type ServerConnection } from './server-connection.ts';
 import type { SessionHost } from './session-host.ts';
 import { killFor } from './session-kill.ts';
@@ -102,6 +104,10 @@ export class Session implements FlightOwner {
 
   get login(): Login {
     return this.#admission.login;
+  }
+
+  get label(): Admission['label'] {
+    return this.#admission.label;
   }
 
   /** Whether it waits for its server. */
@@ -376,7 +382,12 @@ export class Session implements FlightOwner {
       return this.#work(() => this.#check(server, reads));
     const killing = killFor(this, command, this.#host);
     if (killing instanceof Promise) return this.#work(async () => this.#answer(await killing));
-    return this.#send(killing ?? command, server);
+    return this.#send(killing ?? this.#withRetries(command), server);
+  }
+
+  #withRetries(command: ClientCommand): ClientCommand {
+    if (this.login.user !== migratorUser) return command;
+    return withSchemaChangeRetries(command, this.state.hasEscapes) ?? command;
   }
 
   async #check(server: ServerConnection, reads: Reads): Promise<void> {
@@ -441,11 +452,12 @@ export class Session implements FlightOwner {
     this.client.input.beginStream('file');
   }
 
-  onFlightEnd({ command, needsStatus, hasFailed }: CommandFlight): void {
-    const { server } = this;
+  onFlightEnd(flight: CommandFlight): void {
+    const [{ server }, { command, needsStatus, hasFailed }] = [this, flight];
     [this.#flight, this.#command] = [undefined, undefined];
     // The server has refused a command before its end, and closes the connection.
     if (server === undefined || this.client.input.isStreaming) return this.close();
+    this.#host.onResponse(this, flight);
     if (needsStatus)
       this.#work(async () => this.state.onStatus((await requestStatus(this.#placement(server))).status));
     else if (!hasFailed) this.#followOption(command, server);

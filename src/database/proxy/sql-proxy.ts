@@ -8,6 +8,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { serviceOf } from '../accounts.ts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
+import type { CommandFlight } from './command-flight.ts';
 import { Greeter } from './greeter.ts';
 import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
@@ -17,6 +18,8 @@ import type { Routes } from './routing/routes.ts';
 import { ServerConnection } from './server-connection.ts';
 import { EVENTS, type ProxyEvent, type SessionHost, type SessionView } from './session-host.ts';
 import { Session } from './session.ts';
+import { examineStatement } from './statistics/examine-statement.ts';
+import { StatementRecorder, type RecorderOptions } from './statistics/statement-recorder.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 /** All values are in ms. */
@@ -37,6 +40,8 @@ export interface SqlProxyOptions {
   readonly isEncrypted: boolean;
   /** Returns how long a connection waits for a server, in ms. */
   readonly primaryWait: () => number;
+  /** Without it, no statement is recorded. */
+  readonly statistics?: Pick<RecorderOptions, 'version' | 'report'> | undefined;
   readonly clock: () => number;
   readonly log: Log;
 }
@@ -51,6 +56,7 @@ export class SqlProxy implements SessionHost {
   readonly routes: Routes;
   readonly waiting: WaitingRoom;
   readonly passwords: Passwords;
+  readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];
   /** An id is reserved from its greeting on. */
@@ -74,6 +80,13 @@ export class SqlProxy implements SessionHost {
       onUse: () => this.#schedule(),
       clock,
     });
+    this.recorder =
+      options.statistics &&
+      new StatementRecorder({
+        ...options.statistics,
+        examine: (...statement) => examineStatement(this, ...statement),
+        clock: () => performance.now(),
+      });
     routes.onChange = () => this.#reconsider();
   }
 
@@ -199,6 +212,10 @@ export class SqlProxy implements SessionHost {
       `${what} connection ${session.id} of ${serviceOf(session.login.user)}: ${reason}`,
       level,
     );
+  }
+
+  onResponse(session: SessionView, { command, startedAt, hasFailed }: CommandFlight): void {
+    this.recorder?.record(session, command, startedAt, hasFailed);
   }
 
   onSessionLeft(): void {

@@ -194,6 +194,9 @@ innodb-buffer-pool-size = ${options.memory}
 ${bufferLines(options.memory)}
 innodb-fast-shutdown = 1
 performance-schema = OFF
+
+# It lists the holders of metadata locks. A server that lacks it still starts.
+plugin-load-add = metadata_lock_info
 ${initConnectLine(options)}${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
 }
 
@@ -203,7 +206,6 @@ ${initConnectLine(options)}${replication === undefined ? archiveLines(options) :
  * - A commit waits for the acknowledgement, without a timeout, before its changes become visible.
  * - A replica applies a commit group in parallel and keeps the commit order. A single thread would fall behind a busy
  *   primary, and a new primary must apply its backlog first.
- * - A plugin lists the holders of metadata locks, for lock-holders.ts. A server that lacks it still starts.
  * - Migrations may create triggers and functions. Replication is row-based, so they cannot give different results on a
  *   replica.
  * - From 11.4 on, a server purges no binary log unless a replica is connected to it. The last replica never has one, so
@@ -227,7 +229,6 @@ skip-slave-start = ON
 slave-parallel-threads = 32
 slave-parallel-mode = conservative
 slave-net-timeout = 10
-plugin-load-add = metadata_lock_info
 binlog-expire-logs-seconds = 604800
 max-binlog-size = ${binlogFileSize(volumeSize)}
 max-relay-log-size = 1G

@@ -7,6 +7,7 @@
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
+import { pauseSql } from '../../database/activity/lock-retry.ts';
 import { isFatal } from '../../database/server-error.ts';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from '../sql/allowed-statement.ts';
 import type { SecondConnection } from '../connection/second-connection.ts';
@@ -91,9 +92,20 @@ export async function runStatement(work: MigrationContext, task: StatementTask):
       attempt,
       reason: failure.error.reason,
     });
-    await sleepOrThrow(pauseBefore(attempt), work.signal);
+    await Promise.all([
+      sleepOrThrow(pauseBefore(attempt), work.signal),
+      showPause(work, statement, pauseBefore(attempt)),
+    ]);
     blockedMs += pauseBefore(attempt);
   }
+}
+
+/** Lets `database top` see which statement is blocked, and so by whom. */
+async function showPause({ beside }: MigrationContext, { sql }: Statement, ms: number): Promise<void> {
+  await beside
+    .connection()
+    .then((connection) => connection.query(pauseSql(Buffer.from(sql), ms / 1_000)))
+    .catch(() => undefined);
 }
 
 /**

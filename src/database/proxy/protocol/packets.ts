@@ -237,16 +237,25 @@ export function payloadsOf(bytes: Buffer): Buffer[] {
   return payloads;
 }
 
-/** Returns the values of the first row in a text result's packets, or none without a row. */
-export function firstRow(result: Buffer, capabilities: number): (string | null)[] {
+/** Returns the payloads of the rows in a result's packets. */
+export function resultRows(result: Buffer, capabilities: number): Buffer[] {
   const [head = Buffer.alloc(0), ...others] = payloadsOf(result);
   const columns = new Fields(head).count();
-  const [row, end] = others.slice(columns + ((capabilities & CAPABILITY.deprecateEof) === 0 ? 1 : 0));
-  if (row === undefined || end === undefined) return [];
-  const fields = new Fields(row);
-  return Array.from({ length: columns }, () => {
-    if (row[fields.at] !== MARKER.null) return fields.counted().toString('latin1');
-    fields.integer(1);
-    return null;
-  });
+  return others.slice(columns + ((capabilities & CAPABILITY.deprecateEof) === 0 ? 1 : 0), -1);
+}
+
+/** Returns the values of a row in the text protocol. */
+export function textValues(row: Buffer): (string | null)[] {
+  const [fields, values] = [new Fields(row), [] as (string | null)[]];
+  while (!fields.isOver) {
+    const isNull = row[fields.at] === MARKER.null;
+    if (isNull) fields.integer(1);
+    values.push(isNull ? null : fields.counted().toString('latin1'));
+  }
+  return values;
+}
+
+/** Returns the values of the first row in a text result's packets, or none without a row. */
+export function firstRow(result: Buffer, capabilities: number): (string | null)[] {
+  return textValues(resultRows(result, capabilities)[0] ?? Buffer.alloc(0));
 }

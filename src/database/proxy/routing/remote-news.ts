@@ -25,6 +25,12 @@ export function remoteNews({ host, port }: AgentAddress, password: () => string)
   };
 }
 
+export function provenAccount(accounts: readonly Account[], proof: string): Account | undefined {
+  return accounts.find(({ password, also = [] }) =>
+    [password, ...also].some((one) => isSameSecret(proof, newsProof(one))),
+  );
+}
+
 /** Serves one call of a proxy, if it knows the password of one of the accounts. */
 export function serveNews(
   source: NewsSource,
@@ -32,9 +38,7 @@ export function serveNews(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  const proof = String(request.headers[PROOF_HEADER]);
-  const passwords = accounts.flatMap(({ password, also = [] }) => [password, ...also]);
-  if (!passwords.some((one) => isSameSecret(proof, newsProof(one))))
+  if (provenAccount(accounts, String(request.headers[PROOF_HEADER])) === undefined)
     return void response.writeHead(403, { connection: 'close' }).end('the agent does not know this account');
   request.socket.setNoDelay().setKeepAlive(true, KEEPALIVE);
   httpListener(serve(only(source, ['follow']), MAX_MESSAGE_BYTES))(request, response);

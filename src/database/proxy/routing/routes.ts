@@ -43,6 +43,14 @@ export class Routes {
     this.onChange();
   }
 
+  /** The hosts of the agents that respond, each agent once. */
+  get agentHosts(): string[] {
+    const routes = [...this.#links.values()]
+      .filter(({ isConnected }) => isConnected)
+      .map(({ route }) => route);
+    return [...new Map(routes.map(({ news, host }) => [news?.run, host])).values()];
+  }
+
   /** Whether an agent may be missing, so that it is worth looking for more. */
   get isIncomplete(): boolean {
     const links = [...this.#links.values()];

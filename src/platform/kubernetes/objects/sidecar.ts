@@ -8,7 +8,7 @@ import { hasSqlProxy } from '../../../app/service-access.ts';
 import { nonEmpty, defined } from '../../../base/defined.ts';
 import { OWN_SECURITY, ownResources, podFieldVariable, seconds, type Images } from './container-settings.ts';
 import { effectiveDrainTime } from './drain-time.ts';
-import { namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } from './names.ts';
+import { ANNOTATIONS, namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } from './names.ts';
 import {
   accountKey,
   databaseUrl,
@@ -45,7 +45,8 @@ const SMALL_PROCESS: EnvVar[] = [
 
 /** Returns nothing for a service that needs neither. */
 export function instanceSidecar(app: App, service: Service, image: SidecarImage): PodAddition {
-  return sidecar(image, drainPart(app, service), proxyPart(app, service));
+  const revision = podFieldVariable('HOLDFAST_REVISION', `metadata.annotations['${ANNOTATIONS.template}']`);
+  return sidecar(image, drainPart(app, service), proxyPart(app, service, [revision]));
 }
 
 /** A single command has no users to drain. */
@@ -100,13 +101,15 @@ const UNTIL_LISTENING = [
   `until : <>/dev/tcp/${PROXY_HOST}/${PORTS.proxyMetrics}; do sleep 0.05; done 2>/dev/null`,
 ];
 
-function proxyPart(app: App, service: Service): SidecarPart | undefined {
+function proxyPart(app: App, service: Service, env: readonly EnvVar[] = []): SidecarPart | undefined {
   if (!hasSqlProxy(app, service)) return undefined;
   return {
     env: [
       databaseUrl(app, accountKey(service)),
       { name: 'HOLDFAST_AGENTS', value: namesOf(app.name).agents },
       ...primaryWaitVariable(app, service),
+      { name: 'HOLDFAST_STATEMENTS_OF', value: service.name },
+      ...env,
     ],
     ports: [{ name: PROXY_METRICS_PORT_NAME, containerPort: PORTS.proxyMetrics }],
     lifecycle: { postStart: { exec: { command: UNTIL_LISTENING } } },

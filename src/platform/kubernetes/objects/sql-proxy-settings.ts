@@ -16,6 +16,9 @@ export interface SqlProxySettings {
   readonly anyAgent: string;
   /** `database.primaryWait`, in ms. */
   readonly primaryWait: number;
+  /** The pod's service and revision hash. A job or a command has no revision. */
+  readonly service: string;
+  readonly revision: string;
 }
 
 /** @throws UserError that names the missing variable */
@@ -24,5 +27,7 @@ export function sqlProxySettings(env: Environment): SqlProxySettings {
     direct: parseConnectionUrl(textIn(env, 'DATABASE_URL')),
     anyAgent: textIn(env, 'HOLDFAST_AGENTS'),
     primaryWait: durationIn(env, 'HOLDFAST_PRIMARY_WAIT', `${PRIMARY_WAIT}ms`),
+    service: env['HOLDFAST_STATEMENTS_OF'] ?? 'unknown',
+    revision: env['HOLDFAST_REVISION'] ?? '',
   };
 }

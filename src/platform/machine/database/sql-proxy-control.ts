@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { client, type Remote } from '../../../base/calls/client.ts';
 import { overHttp } from '../../../base/calls/http.ts';
+import type { QueryRanking, RankingRequest } from '../../../database/activity/query-ranking.ts';
 import type { Role } from '../../../database/proxy/routing/news.ts';
 import type { ProxyCounts } from '../../../database/proxy/sql-proxy.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -35,6 +36,9 @@ export interface ProxyControl {
   /** Drains a single server, which has no agent to do that. Its sessions wait until the call is cancelled. */
   drain(onDrained: () => void, signal: AbortSignal): Promise<void>;
   counts(): ProxyCounts;
+  /** Returns the instance behind each of its connections to a server, by that connection's port. */
+  instances(): Record<string, string>;
+  queries(request: RankingRequest, schemaChangedAt: number): Promise<QueryRanking>;
 }
 
 export function sqlProxySocket({ sockets }: StateFolder): string {

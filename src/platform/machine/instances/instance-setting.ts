@@ -1,6 +1,9 @@
 /** The environment and working directory of one instance, for its process and for its `health.command`. Pure. */
+import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { Service } from '../../../app/model.ts';
 import { layoutVariables } from '../../../app/service-variables.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
+import { labelledUser } from '../../../database/proxy/statistics/instance-label.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import { volumeFolder, type StateFolder } from '../state/state-folder.ts';
 import type { ProcessSetting } from './probe.ts';
@@ -13,12 +16,14 @@ export interface ActiveService {
   /** The variables that all its instances share. */
   readonly env: Readonly<Record<string, string>>;
   readonly template: string;
+  /** Whether it reaches the database through the SQL proxy. */
+  readonly isProxied?: boolean;
   /** The health checks of the last known good version, which may lack the new ones' paths. */
   readonly oldHealth?: Service['health'] | undefined;
 }
 
 export function instanceSetting(
-  { service, env }: ActiveService,
+  { service, env, template, isProxied = false }: ActiveService,
   {
     id,
     host,
@@ -32,6 +37,7 @@ export function instanceSetting(
   const own = {
     ...(service.isWorker ? {} : { PORT: String(port), HOST: host }),
     INSTANCE: id,
+    ...(isProxied && labelledLogin(service, env, (user) => labelledUser(user, id, template))),
     ...(sessionPort === undefined ? {} : { HOLDFAST_SESSION_PORT: String(sessionPort) }),
     ...layoutVariables(service, {
       files: env['HOLDFAST_FILES'] ?? '',
@@ -41,4 +47,26 @@ export function instanceSetting(
     }),
   };
   return { env: withTemplates(service, { ...env, ...own }), cwd: workingFolder(service, folder) };
+}
+
+/** Only the proxy understands the label, so an address of the file's own keeps the plain user. */
+function labelledLogin(
+  service: Service,
+  env: Readonly<Record<string, string>>,
+  labelled: (user: string) => string,
+): Record<string, string> {
+  const isHoldfasts = (...names: string[]): boolean =>
+    names.every((name) => name in env && !(name in service.env));
+  const urls = ['DATABASE_URL', 'DATABASE_READ_URL']
+    .filter((name) => isHoldfasts(name))
+    .map((name) => {
+      const target = parseConnectionUrl(env[name] ?? '');
+      return [name, connectionUrl({ ...target, user: labelled(target.user) })] as const;
+    });
+  const hasParts =
+    getsDatabaseParts(service) && isHoldfasts('DATABASE_USER', 'DATABASE_HOST', 'DATABASE_PORT');
+  return {
+    ...Object.fromEntries(urls),
+    ...(hasParts && { DATABASE_USER: labelled(env['DATABASE_USER'] ?? '') }),
+  };
 }

@@ -1,0 +1,63 @@
+/** Words what the database does, for the command line and the dashboard. Pure. */
+import { counted, duration } from '../../base/format.ts';
+import { planChange, type Performance, type RankedQuery } from '../../database/activity/query-ranking.ts';
+import { ageOf, type Top, type TopConnection } from './activity.ts';
+
+/** Returns `0.25 ms`, `38 ms` or `4.2 s`. */
+export function shortDuration(ms: number): string {
+  return ms < 1_000 ? `${Number(ms.toPrecision(ms < 100 ? 2 : 3))} ms` : duration(ms);
+}
+
+/** An estimate begins with `~`. */
+export function rowsText({ rowsExamined, isEstimated }: Performance): string {
+  return rowsExamined === undefined
+    ? '-'
+    : `${isEstimated === true ? '~' : ''}${rowsExamined.toLocaleString('en')}`;
+}
+
+/** Says what the last release has done to a statement. */
+export function changeText({ change }: RankedQuery): string | undefined {
+  if (change?.kind !== 'slower') return change?.kind;
+  const { before, after } = change;
+  const hasRows =
+    before.rowsExamined !== undefined &&
+    after.rowsExamined !== undefined &&
+    rowsText(before) !== rowsText(after);
+  return [
+    `slower: median ${shortDuration(before.p50)}, now ${shortDuration(after.p50)}`,
+    ...(hasRows ? [`rows examined ${rowsText(before)}, now ${rowsText(after)}`] : []),
+    ...[planChange(change) ?? []].flat(),
+  ].join('; ');
+}
+
+export interface LockWait {
+  /** Equal for as long as the same connection is in the way. */
+  readonly key: string;
+  readonly text: string;
+}
+
+const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'The backup' };
+
+/** Names the connections that hold up a migration or a backup. @param flags point its advice at a cluster */
+export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
+  return connections.flatMap(({ owner, waitsFor }) => {
+    const [waiter, holders] = [
+      WAITERS[owner],
+      connections.filter(({ id }) => waitsFor?.holders.includes(id)),
+    ];
+    // The others finish by themselves, and a busy table always has some.
+    const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
+    if (waiter === undefined || holder === undefined) return [];
+    const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
+    const advice = holder.isInternal ? '' : ` To end it: holdfast database kill ${holder.id}${flags}`;
+    return {
+      key: `${owner} ${holder.id}`,
+      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}.${advice}`,
+    };
+  });
+}
+
+function holderText(holder: TopConnection, lock: string): string {
+  const { id, owner, instance = owner, state, statement } = holder;
+  return `connection ${id} of ${instance}, which has ${lock} (${statement === '' ? state : 'running'} for ${duration(ageOf(holder))})`;
+}

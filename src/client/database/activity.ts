@@ -1,0 +1,127 @@
+/** Shows and ends what the database does now, and ranks its statements over time. */
+import type { App, ManagedDatabase } from '../../app/model.ts';
+import { defined } from '../../base/defined.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import type { ServerConnection } from '../../database/activity/connections.ts';
+import type { QueryRanking, RankingRequest } from '../../database/activity/query-ranking.ts';
+import type { KillOutcome, ServerActivity } from '../../database/activity/server-activity.ts';
+
+/** The platform's part. `connectActivity` returns it. */
+export interface ActivityAccess {
+  /** @throws UserError if Holdfast runs no database for the application */
+  servers(): Promise<readonly ActiveServer[]>;
+  /** Returns a function that names the instance behind a client's address and port. */
+  instances(): Promise<(host: string) => string | undefined>;
+  queries(request: RankingRequest): Promise<QueryRanking>;
+}
+
+/** @throws UserError unless Holdfast runs the application's database */
+export function managedDatabase({ database }: App): ManagedDatabase {
+  if (database === undefined || database.topology === 'external')
+    throw new UserError('this application has no database that Holdfast runs');
+  return database;
+}
+
+export interface ActiveServer extends ServerActivity {
+  readonly id: string;
+  readonly isPrimary: boolean;
+}
+
+export interface TopConnection extends Omit<ServerConnection, 'waitsFor' | 'host'> {
+  /** What `database kill` takes: the number, after the server's name if there are several. */
+  readonly id: string;
+  readonly server: string;
+  readonly instance?: string;
+  readonly waitsFor?: { readonly lock: string; readonly holders: readonly string[] };
+  /** The connections that wait for it directly. */
+  readonly blocks: readonly string[];
+}
+
+export interface Top {
+  /** Those that block others come first, then those that wait, and then the oldest. */
+  readonly connections: readonly TopConnection[];
+  /** The servers that could not be asked. */
+  readonly unreachable: readonly { readonly server: string; readonly reason: string }[];
+}
+
+/** @throws OperationError if no server responds */
+export async function topOf(access: ActivityAccess): Promise<Top> {
+  const servers = await access.servers();
+  const unreachable: Top['unreachable'][number][] = [];
+  const listed = await Promise.all(
+    servers.map(async (server) => ({
+      server: server.id,
+      found: await server.connections().catch((error: unknown) => {
+        unreachable.push({ server: server.id, reason: messageOf(error) });
+        return [];
+      }),
+    })),
+  );
+  if (unreachable.length === servers.length)
+    throw new OperationError(
+      `no database server responds (${unreachable[0]?.reason}); see: holdfast database status`,
+    );
+  const instanceAt = listed.some(({ found }) => found.length > 0) ? await access.instances() : undefined;
+  const connections = listed.flatMap(({ server, found }) => {
+    const idOf = (connection: number): string =>
+      servers.length > 1 ? `${server}/${connection}` : String(connection);
+    return found.map(({ host, waitsFor, ...one }): TopConnection => ({
+      id: idOf(one.connection),
+      server,
+      ...one,
+      ...defined({
+        instance: instanceAt?.(host),
+        waitsFor: waitsFor && { ...waitsFor, holders: waitsFor.holders.map(idOf) },
+      }),
+      blocks: found
+        .filter((other) => other.waitsFor?.holders.includes(one.connection))
+        .map((other) => idOf(other.connection)),
+    }));
+  });
+  return {
+    connections: connections.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(b) - ageOf(a)),
+    unreachable,
+  };
+}
+
+function rankOf({ blocks, waitsFor }: TopConnection): number {
+  if (waitsFor === undefined) return blocks.length > 0 ? 0 : 3;
+  return blocks.length > 0 ? 1 : 2;
+}
+
+/** Returns for how many ms it has had its transaction or statement. */
+export function ageOf({ time, transaction }: TopConnection): number {
+  return Math.max(time, transaction?.time ?? 0);
+}
+
+export interface Killed {
+  readonly id: string;
+  readonly owner: string;
+  readonly outcome: KillOutcome;
+}
+
+/** @param id as `topOf` has it; a plain number is a connection of the primary */
+export async function killConnection(access: ActivityAccess, id: string): Promise<Killed> {
+  const [, name, number] = /^(?:([a-z0-9-]+)\/)?(\d{1,15})$/.exec(id) ?? [];
+  if (number === undefined)
+    throw new UserError(
+      `${JSON.stringify(id)} is no connection's ID, such as 42 or database-2/42; see: holdfast database top`,
+    );
+  const servers = await access.servers();
+  const server = servers.find((one) =>
+    name === undefined ? one.isPrimary || servers.length === 1 : one.id === name,
+  );
+  if (server === undefined)
+    throw new UserError(
+      `name a running server, as in ${servers[0]?.id}/${number}; see: holdfast database top`,
+    );
+  return { id, ...(await server.kill(Number(number))) };
+}
+
+/** The defaults are the last hour, and the 20 statements with the most time. */
+export function queriesOf(
+  access: ActivityAccess,
+  request: Partial<RankingRequest> = {},
+): Promise<QueryRanking> {
+  return access.queries({ span: 3_600_000, limit: 20, ...defined(request) });
+}

@@ -1,0 +1,98 @@
+/** Reaches what the database does on a cluster, through its agents. That takes the migrator's password, as `database shell` does. */
+import { appFromData } from '../../app/parse.ts';
+import { client as callClient, type Remote } from '../../base/calls/client.ts';
+import { OtherRelease } from '../../base/calls/messages.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '../../database/activity/watch-request.ts';
+import type { AgentActivity } from '../../database/agent/activity-api.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
+import { accountsSecret } from '../../platform/kubernetes/objects/database-objects.ts';
+import { PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Target } from '../app-client.ts';
+import { managedDatabase, type ActivityAccess } from '../database/activity.ts';
+import { readApp } from './app-access.ts';
+import { listPods } from './app-pods.ts';
+import { statusOfApp } from './app-status.ts';
+import { findClusterApp, type ClusterApp } from './connection.ts';
+
+/** How long an agent may take to begin its response, in ms. A kill waits for its connection to end. */
+const TIMEOUT = { read: 4_000, kill: 20_000 } as const;
+
+interface Agent {
+  readonly id: string;
+  readonly isPrimary: boolean;
+  readonly within: (timeoutMs: number) => Remote<AgentActivity>;
+}
+
+export async function clusterActivity(target: Target): Promise<ActivityAccess> {
+  const app = await findClusterApp(target);
+  return {
+    servers: async () =>
+      (await agentsOf(app, target)).map(({ id, isPrimary, within }) => ({
+        id,
+        isPrimary,
+        connections: () => within(TIMEOUT.read).connections(),
+        kill: (connection) => within(TIMEOUT.kill).kill(connection),
+      })),
+    async instances() {
+      const pods = (await listPods(app.client, app.ref)).filter(({ status }) => status?.phase === 'Running');
+      // A client without the SQL proxy arrives through the HAProxy in a database pod.
+      const clients = pods.filter(
+        ({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] !== 'database',
+      );
+      const names = new Map(clients.map(({ metadata, status }) => [status?.podIP, metadata.name]));
+      return (host) => names.get(host.replace(/:\d+$/, ''));
+    },
+    async queries(request) {
+      const agents = (await agentsOf(app, target)).map(({ within }) => within(TIMEOUT.read));
+      const starts = await Promise.allSettled(
+        agents.map(async (agent) => ({ agent, since: await agent.recordsSince() })),
+      );
+      // All agents get the same reports, so the one that has run for longest has the most.
+      const [oldest] = starts
+        .flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+        .toSorted((a, b) => a.since - b.since);
+      if (oldest !== undefined) return oldest.agent.queries(request);
+      const reason = messageOf(starts.find((one) => one.status === 'rejected')?.reason);
+      throw new OperationError(`no database server responds (${reason}); see: holdfast database status`);
+    },
+  };
+}
+
+async function agentsOf({ client, ref }: ClusterApp, { interrupted }: Target): Promise<Agent[]> {
+  const object = await readApp(client, ref);
+  const app = appFromData(object.spec);
+  managedDatabase(app);
+  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
+  const [password, { members = [] }] = [valueAt(secret, 'data', migratorUser), statusOfApp(object).database];
+  if (typeof password !== 'string' || members.length === 0)
+    throw new UserError('the database has not started yet; see: holdfast status');
+  const headers = { [PROOF_HEADER]: watchProof(Buffer.from(password, 'base64').toString()) };
+  return members.map(({ id, role }) => ({
+    id,
+    isPrimary: role === 'primary',
+    within: (timeoutMs) =>
+      callClient<AgentActivity>(async function* (body, signal) {
+        const request = {
+          method: 'POST',
+          path: ACTIVITY_PATH,
+          headers,
+          body: body as string,
+          signal,
+          timeoutMs,
+        };
+        const response = await fetchFromPod(
+          client,
+          { pod: { namespace: ref.namespace, name: id }, port: PORTS.state },
+          request,
+        );
+        if (response.status === 404) throw new OtherRelease();
+        if (!response.ok || response.body === null) throw new OperationError(await response.text());
+        yield* response.body;
+      }, interrupted),
+  }));
+}

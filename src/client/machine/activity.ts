@@ -1,0 +1,65 @@
+/** Reaches what the database does on this machine: the servers through their sockets, and the statistics in the SQL proxy. */
+import { join } from 'node:path';
+import { loadApp } from '../../app/load.ts';
+import { UserError } from '../../base/errors.ts';
+import type { Account } from '../../database/accounts.ts';
+import { schemaChangedAt, serverActivity } from '../../database/activity/server-activity.ts';
+import { parseAccounts, readAccountFiles } from '../../database/agent/account-files.ts';
+import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
+import { serverPaths } from '../../database/server/server-config.ts';
+import { memberFolder } from '../../platform/machine/database/member-processes.ts';
+import { sqlProxyControl } from '../../platform/machine/database/sql-proxy-control.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
+import { DATABASE, isDatabaseServer, SQL_PROXY } from '../../platform/machine/processes/process-record.ts';
+import { leaseFolder } from '../../platform/machine/state/state-folder.ts';
+import type { Target } from '../app-client.ts';
+import { managedDatabase, type ActivityAccess } from '../database/activity.ts';
+import { findAppFolder, notRunning } from './app-folder.ts';
+
+export async function machineActivity(target: Target): Promise<ActivityAccess> {
+  const { state } = await findAppFolder(target);
+  const proxy = sqlProxyControl(state, target.interrupted);
+  const name = async (): Promise<string> => managedDatabase((await loadApp(target.app, target.cwd)).app).name;
+  const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
+    const records = (await ownRunningProcesses(state)).map(({ record }) => record);
+    if (!records.some(({ id }) => isDatabaseServer(id))) throw await notRunning({ state });
+    return records;
+  };
+  const primary = async (): Promise<string> =>
+    (await new FileLeaseStore(leaseFolder(state)).read().catch(() => undefined))?.primary ?? DATABASE;
+  return {
+    async servers() {
+      const [database, records, first] = [await name(), await running(), await primary()];
+      const admin = (): Account =>
+        parseAccounts(database, readAccountFiles(join(state.generated, 'database'))).admin;
+      return records
+        .filter(({ id }) => isDatabaseServer(id))
+        .map(({ id, sessionPort }) => ({
+          id,
+          isPrimary: id === first,
+          // Only a server with an agent has a second port.
+          ...serverActivity(
+            sessionPort === undefined
+              ? join(state.sockets, `${DATABASE}.sock`)
+              : join(state.sockets, id, 'mariadb.sock'),
+            admin,
+          ),
+        }));
+    },
+    async instances() {
+      const byPort = await proxy.instances().catch((): Record<string, string> => ({}));
+      return (host) => byPort[host.split(':').at(-1) ?? ''];
+    },
+    async queries(request) {
+      const database = await name();
+      if (!(await running()).some(({ id }) => id === SQL_PROXY))
+        throw new UserError(
+          'no statements are recorded, because no service connects through the SQL proxy (databaseProxy)',
+        );
+      return proxy.queries(
+        request,
+        await schemaChangedAt(serverPaths(memberFolder(state, await primary())).data, database),
+      );
+    },
+  };
+}

@@ -1,0 +1,147 @@
+/** Reads and ends one server's connections with the administrator's account. An agent serves this, and on a machine the CLI runs it. */
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { UserError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
+import type { Account } from '../accounts.ts';
+import { errorNumber } from '../server-error.ts';
+import { ServerSession, type ServerRow } from '../server/server-session.ts';
+import {
+  connectionsOf,
+  ownerOf,
+  type Process,
+  type ServerConnection,
+  type ServerSnapshot,
+} from './connections.ts';
+import { READ_LENGTH } from './statement-shape.ts';
+
+/** `rolling-back` and `committing` end by themselves, and keep their locks until then. */
+export type KillOutcome = 'ended' | 'rolling-back' | 'committing';
+
+export interface ServerActivity {
+  connections(): Promise<ServerConnection[]>;
+  /** @throws UserError if there is no such connection, or Holdfast needs it */
+  kill(connection: number): Promise<{ readonly owner: string; readonly outcome: KillOutcome }>;
+}
+
+/** The timeout of each query, and how long a kill waits for each of its two steps, in ms. */
+const ACTIVITY_TIMEOUT = 5_000;
+const UNKNOWN_TABLE = 1109;
+const UNKNOWN_THREAD = 1094;
+
+const PROCESSES = `SELECT ID, QUERY_ID, USER, HOST, COMMAND, STATE, TIME_MS, LEFT(INFO, ${READ_LENGTH}) AS INFO
+  FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID()`;
+/** `trx_started` is in the system's time zone. */
+const TRANSACTIONS = `SELECT trx_mysql_thread_id AS id, trx_rows_locked AS locked, trx_rows_modified AS changed,
+    TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS seconds
+  FROM information_schema.INNODB_TRX`;
+const ROW_WAITS = `SELECT waiting.trx_mysql_thread_id AS waiter, holding.trx_mysql_thread_id AS holder, lock_table AS name
+  FROM information_schema.INNODB_LOCK_WAITS
+  JOIN information_schema.INNODB_TRX AS waiting ON waiting.trx_requested_lock_id = requested_lock_id
+  JOIN information_schema.INNODB_TRX AS holding ON holding.trx_id = blocking_trx_id AND holding.trx_lock_structs > 0
+  JOIN information_schema.INNODB_LOCKS ON lock_id = requested_lock_id`;
+const LOCKS =
+  'SELECT THREAD_ID, LOCK_TYPE, LOCK_MODE, TABLE_SCHEMA, TABLE_NAME FROM information_schema.METADATA_LOCK_INFO';
+
+export function serverActivity(socketPath: string, admin: () => Account): ServerActivity {
+  const using = async <Result>(work: (session: ServerSession) => Promise<Result>): Promise<Result> => {
+    const session = await ServerSession.open(socketPath, admin(), ACTIVITY_TIMEOUT);
+    return work(session).finally(() => session.end());
+  };
+  return {
+    connections: () => using(async (session) => connectionsOf(await snapshotOf(session))),
+    kill: (connection) => using((session) => kill(session, connection)),
+  };
+}
+
+async function snapshotOf(session: ServerSession): Promise<ServerSnapshot> {
+  const transactions = new Map((await session.rows(TRANSACTIONS)).map((row) => [Number(row['id']), row]));
+  const processes = (await session.rows(PROCESSES)).map((row) =>
+    processOf(row, transactions.get(Number(row['ID']))),
+  );
+  const rowWaits = (await session.rows(ROW_WAITS)).map(({ waiter, holder, name }) => ({
+    waiter: Number(waiter),
+    holder: Number(holder),
+    table: /`\.`(.*?)`/.exec(String(name))?.[1] ?? String(name),
+  }));
+  // A server of the previous release lacks the plugin until it restarts.
+  const locks = await session.rows(LOCKS).catch((error: unknown) => {
+    if (errorNumber(error) !== UNKNOWN_TABLE) throw error;
+    return [];
+  });
+  return {
+    processes,
+    rowWaits,
+    locks: locks.map((row) => ({
+      holder: Number(row['THREAD_ID']),
+      type: String(row['LOCK_TYPE']),
+      mode: String(row['LOCK_MODE']),
+      name: String(row[row['LOCK_TYPE'] === 'User lock' ? 'TABLE_SCHEMA' : 'TABLE_NAME'] ?? ''),
+    })),
+  };
+}
+
+function processOf(row: ServerRow, transaction?: ServerRow): Process {
+  const text = (column: string): string => String(row[column] ?? '');
+  return {
+    id: Number(row['ID']),
+    user: text('USER'),
+    host: text('HOST'),
+    command: text('COMMAND'),
+    state: text('STATE'),
+    time: Math.round(Number(row['TIME_MS'])),
+    sql: text('INFO'),
+    ...(transaction && {
+      transaction: {
+        time: Number(transaction['seconds']) * 1_000,
+        rowsLocked: Number(transaction['locked']),
+        rowsChanged: Number(transaction['changed']),
+      },
+    }),
+  };
+}
+
+/**
+ * The statement is cancelled first, because an SQL proxy would repeat a read whose connection was lost. Both kills are soft: a hard one
+ * ends a commit's wait for the standby, and MariaDB then acknowledges a write that only the primary has.
+ */
+async function kill(session: ServerSession, id: number): ReturnType<ServerActivity['kill']> {
+  const find = async (): Promise<ServerRow | undefined> =>
+    (await session.rows(`${PROCESSES} AND ID = ?`, [id]))[0];
+  const until = (isDone: (row: ServerRow | undefined) => boolean): Promise<unknown> =>
+    pollUntil(async () => isDone(await find()), { interval: 20, timeout: ACTIVITY_TIMEOUT });
+  const send = (scope: string): Promise<void> =>
+    session.run(`KILL SOFT ${scope} ${id}`).catch((error: unknown) => {
+      if (errorNumber(error) !== UNKNOWN_THREAD) throw error;
+    });
+  const found = await find();
+  if (found === undefined) throw new UserError(`there is no connection ${id}; see: holdfast database top`);
+  const { owner, isInternal } = ownerOf(processOf(found));
+  if (isInternal)
+    throw new UserError(`connection ${id} is Holdfast's own (${owner}); end the one that it waits for`);
+  if (found['COMMAND'] !== 'Sleep') {
+    await send('QUERY');
+    await until((row) => row?.['QUERY_ID'] !== found['QUERY_ID'] || row?.['COMMAND'] === 'Sleep');
+  }
+  await send('CONNECTION');
+  if ((await until((row) => row === undefined)) === true) return { owner, outcome: 'ended' };
+  return {
+    owner,
+    outcome: /semi-sync|commit/i.test(String((await find())?.['STATE'])) ? 'committing' : 'rolling-back',
+  };
+}
+
+/** Returns when a table or view of the database was last created or altered, in ms since the epoch. `TRUNCATE` does not count. */
+export async function schemaChangedAt(data: string, database: string): Promise<number> {
+  const folder = join(data, database);
+  const files = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith('.frm'));
+  const times = await Promise.all(
+    files.map((name) =>
+      stat(join(folder, name)).then(
+        ({ ctimeMs }) => ctimeMs,
+        () => 0,
+      ),
+    ),
+  );
+  return times.reduce((a, b) => Math.max(a, b), 0);
+}

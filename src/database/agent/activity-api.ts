@@ -1,0 +1,94 @@
+/**
+ * The part of an agent's API that is about statements. SQL proxies report theirs to `/statements`. On `/activity`, whoever knows the
+ * migrator's password can rank them, and list and end the server's connections.
+ */
+import { join } from 'node:path';
+import type { HttpBindings } from '@hono/node-server';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import { Hono } from 'hono';
+import { bodyLimit } from 'hono/body-limit';
+import * as z from 'zod';
+import { httpListener } from '../../base/calls/http.ts';
+import { serve } from '../../base/calls/serve.ts';
+import { serviceOf, type DatabaseAccounts } from '../accounts.ts';
+import { rankQueries, type QueryRanking, type RankingRequest } from '../activity/query-ranking.ts';
+import { QueryStore } from '../activity/query-store.ts';
+import { schemaChangedAt, serverActivity, type ServerActivity } from '../activity/server-activity.ts';
+import { ACTIVITY_PATH, PROOF_HEADER, provesWatch } from '../activity/watch-request.ts';
+import { provenAccount } from '../proxy/routing/remote-news.ts';
+import { STATEMENTS_PATH } from '../proxy/statistics/remote-reports.ts';
+import { serverPaths } from '../server/server-config.ts';
+import { parseAccounts, readAccountFiles } from './account-files.ts';
+import type { AgentSettings } from './agent-settings.ts';
+
+export interface AgentActivity extends ServerActivity {
+  /** When it began to record, in ms since the epoch. */
+  recordsSince(): number;
+  queries(request: RankingRequest): Promise<QueryRanking>;
+}
+
+const MAX_CALL_BYTES = 1_024;
+const MAX_REPORT_BYTES = 4 << 20;
+
+const amount = z.number().nonnegative();
+const name = z.string().max(1_000);
+const step = z.object({ table: name, type: name, key: name, rows: amount, extra: name });
+const reportSchema = z.object({
+  service: z.string().regex(/^[a-z0-9-]{1,63}$/),
+  span: amount,
+  statements: z.array(
+    z.object({
+      version: z.string().max(64),
+      shape: z.string().max(4_096),
+      count: amount,
+      time: amount,
+      buckets: z.record(z.string().regex(/^-?\d{1,2}$|^1[0-2]\d$/), amount),
+      examination: z
+        .object({ plan: z.array(step).max(200), rows: amount, isEstimated: z.boolean() })
+        .optional(),
+    }),
+  ),
+});
+
+export function activityApi({
+  database,
+  accountsFolder,
+  dataFolder,
+  scratchFolder,
+}: Pick<AgentSettings, 'database' | 'accountsFolder' | 'dataFolder' | 'scratchFolder'>): Hono<{
+  Bindings: HttpBindings;
+}> {
+  const accounts = (): DatabaseAccounts => parseAccounts(database, readAccountFiles(accountsFolder));
+  const store = new QueryStore(Date.now());
+  const activity: AgentActivity = {
+    ...serverActivity(join(scratchFolder, 'mariadb.sock'), () => accounts().admin),
+    recordsSince: () => store.since,
+    queries: async (request) =>
+      rankQueries(store, request, {
+        schemaChangedAt: await schemaChangedAt(serverPaths(dataFolder).data, database),
+        now: Date.now(),
+      }),
+  };
+  const listener = httpListener(serve(activity, MAX_CALL_BYTES));
+  return new Hono<{ Bindings: HttpBindings }>()
+    .post(ACTIVITY_PATH, (c) => {
+      if (!provesWatch(c.req.header(PROOF_HEADER) ?? '', accounts().migrator))
+        return c.text('only for the migrator', 403);
+      listener(c.env.incoming, c.env.outgoing);
+      return RESPONSE_ALREADY_SENT;
+    })
+    .post(STATEMENTS_PATH, bodyLimit({ maxSize: MAX_REPORT_BYTES }), async (c) => {
+      const { migrator, services } = accounts();
+      const account = provenAccount([migrator, ...services], c.req.header(PROOF_HEADER) ?? '');
+      if (account === undefined) return c.text('the agent does not know this account', 403);
+      const report = reportSchema.safeParse(await c.req.json().catch(() => undefined));
+      if (!report.success) return c.text('this is no report of statements', 400);
+      // Services with `changesSchema` share the migrator's account. The others can report only as themselves.
+      store.add(
+        account === migrator ? report.data.service : serviceOf(account.user),
+        report.data,
+        Date.now(),
+      );
+      return c.body(null, 204);
+    });
+}

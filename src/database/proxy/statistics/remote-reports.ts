@@ -1,0 +1,28 @@
+/** Carries a pod's statistics to the agents, which outlive the pod. Each agent gets all of them, so a failover loses none. */
+import { sendRequest } from '../../../base/http-request.ts';
+import type { StatementReport } from '../../activity/query-figures.ts';
+import { PROOF_HEADER } from '../../activity/watch-request.ts';
+import { newsProof, type AgentAddress } from '../routing/news.ts';
+
+export const STATEMENTS_PATH = '/statements';
+const TIMEOUT = 2_000;
+
+/** An agent that does not take the report simply lacks it. */
+export async function sendReport(
+  agents: readonly AgentAddress[],
+  password: string,
+  report: StatementReport & { readonly service: string },
+): Promise<void> {
+  const request = {
+    method: 'POST',
+    path: STATEMENTS_PATH,
+    headers: { [PROOF_HEADER]: newsProof(password) },
+    agent: false,
+  };
+  const body = JSON.stringify(report);
+  await Promise.allSettled(
+    agents.map(async (agent) =>
+      (await sendRequest({ ...agent, ...request, body, signal: AbortSignal.timeout(TIMEOUT) })).resume(),
+    ),
+  );
+}
