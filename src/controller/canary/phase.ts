@@ -160,6 +160,7 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
       lacks.length === 0 &&
       fresh.every(isServed),
     unready: lackOf(service, fresh, input),
+    isInMaintenance: desired.maintenance !== undefined,
     hasNewerSessions: Math.max(...formats(fresh)) > Math.min(...formats(stable)),
   };
 }

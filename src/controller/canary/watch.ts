@@ -5,6 +5,7 @@
 import type { SmokeRequest } from '../../app/model.ts';
 import type { VersionProbes } from '../../platform/platform.ts';
 import { PREVIEW_HEADER } from '../../routing/router/config/canary-lines.ts';
+import { bypassPath, withBypass } from '../../routing/router/config/maintenance-lines.ts';
 import type { VersionCounters } from '../../routing/router/router-state.ts';
 import { canaryOf, isUnderWay, withoutEnded, type Canaries } from '../../scaling/canary/canary.ts';
 import { compareVersions, SAMPLE_MS } from '../../scaling/canary/compare.ts';
@@ -41,7 +42,8 @@ export class CanaryWatch {
       const canary = canaryOf(input.desired.canaries, service.name);
       const facts = canary && factsOf(service, canary, input);
       if (facts === undefined) return [];
-      const stage = stageOf(facts.canary);
+      // A step is watched anew when its users come back.
+      const stage = `${stageOf(facts.canary)}/${facts.isInMaintenance}`;
       return [{ facts, stage, watch: this.#stages.get(stage) ?? new StageWatch(service.name) }];
     });
     this.#stages = new Map(watched.map(({ stage, watch }) => [stage, watch]));
@@ -78,10 +80,10 @@ function awaitsOthers(input: PhaseInput): boolean {
 
 function smokeRequests({ desired }: PhaseInput): SmokeRequest[] {
   const preview = { [PREVIEW_HEADER]: previewTokens(desired.canaries) };
-  return (desired.active?.app.smoke ?? []).map((request) => ({
-    ...request,
-    headers: { ...request.headers, ...preview },
-  }));
+  const bypass = desired.maintenance && bypassPath(desired.maintenance.token);
+  return (desired.active?.app.smoke ?? []).map((request) =>
+    withBypass({ ...request, headers: { ...request.headers, ...preview } }, bypass),
+  );
 }
 
 /** Watches one phase or step of one canary. */
