@@ -1109,6 +1109,29 @@ spec:
                       additionalProperties:
                         description: The variable's value, as in an option file.
                         x-kubernetes-preserve-unknown-fields: true
+                    accounts:
+                      type: object
+                      maxProperties: 50
+                      description: Accounts for people and tools, by name.
+                      additionalProperties:
+                        type: object
+                        required:
+                          - access
+                        description: One account.
+                        properties:
+                          access:
+                            type: string
+                            enum:
+                              - read
+                              - write
+                            description: Whether the account only reads, or also inserts, updates and deletes rows.
+                          timeLimit:
+                            type: string
+                            pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                            description: "How long one of its statements may run before the server aborts it. Default: 5m."
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(key) <= 40)
+                          message: each name in this map must match ^[a-z]([-a-z0-9]*[a-z0-9])?$ and have at most 40 characters
                     upgradeTo:
                       type: string
                       pattern: ^\d+\.\d+$
@@ -1123,6 +1146,10 @@ spec:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
                       description: "The size of each volume on Kubernetes. Default: 10Gi."
+                    maxStorage:
+                      type: string
+                      pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
+                      description: The size up to which the volumes grow by themselves on Kubernetes. By default they do not.
                     storageClass:
                       type: string
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
@@ -1486,6 +1513,100 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches(r'^[A-Za-z0-9][A-Za-z0-9./_-]*$') && size(key) <= 316)
                           message: each name in this map must match ^[A-Za-z0-9][A-Za-z0-9./_-]*$ and have at most 316 characters
+                notify:
+                  type: object
+                  description: Who is told about problems that affect users or backups.
+                  properties:
+                    webhook:
+                      type: object
+                      description: The source of a URL that gets a JSON message when a problem begins, and when it ends.
+                      properties:
+                        from:
+                          type: string
+                          pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                          maxLength: 250
+                          description: The name of a variable in the calling shell.
+                        file:
+                          type: string
+                          pattern: .
+                          maxLength: 4096
+                          description: A file with the value, relative to the folder of holdfast.yaml.
+                        secret:
+                          type: string
+                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                          maxLength: 253
+                          description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
+                        key:
+                          type: string
+                          pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
+                          maxLength: 253
+                          description: The key inside the Secret or ConfigMap, or the variable of the other service.
+                      x-kubernetes-validations:
+                        - rule: "[(has(self.from) && !(has(self.key))), (has(self.file) && !(has(self.key))), (has(self.secret) && has(self.key))].exists_one(fits, fits)"
+                          message: must have exactly one of from, file, secret together with key
+                    heartbeat:
+                      type: object
+                      description: The source of a URL that is called every minute, but only while all is well.
+                      properties:
+                        from:
+                          type: string
+                          pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                          maxLength: 250
+                          description: The name of a variable in the calling shell.
+                        file:
+                          type: string
+                          pattern: .
+                          maxLength: 4096
+                          description: A file with the value, relative to the folder of holdfast.yaml.
+                        secret:
+                          type: string
+                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                          maxLength: 253
+                          description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
+                        key:
+                          type: string
+                          pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
+                          maxLength: 253
+                          description: The key inside the Secret or ConfigMap, or the variable of the other service.
+                      x-kubernetes-validations:
+                        - rule: "[(has(self.from) && !(has(self.key))), (has(self.file) && !(has(self.key))), (has(self.secret) && has(self.key))].exists_one(fits, fits)"
+                          message: must have exactly one of from, file, secret together with key
+                maintenance:
+                  type: object
+                  description: What users get during `holdfast maintenance on`.
+                  properties:
+                    page:
+                      type: object
+                      description: The page that users get, by default a plain notice.
+                      properties:
+                        file:
+                          type: string
+                          pattern: .
+                          maxLength: 4096
+                          description: An HTML file, relative to the folder of holdfast.yaml.
+                        value:
+                          type: string
+                          maxLength: 32000
+                          description: The HTML itself.
+                      x-kubernetes-validations:
+                        - rule: "[has(self.file), has(self.value)].exists_one(fits, fits)"
+                          message: must have exactly one of file, value
+                    retryAfter:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: The value of the Retry-After header, by default 5m.
+                    allow:
+                      type: array
+                      maxItems: 50
+                      description: The clients that still reach the application.
+                      items:
+                        type: string
+                        pattern: ^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$
+                        maxLength: 50
+                        description: An IP address or a CIDR network.
+                    whenUnavailable:
+                      type: boolean
+                      description: Whether the page also replaces the router's own 503, when no instance can take a request.
                 logs:
                   type: object
                   description: The log files of the processes.
@@ -1818,6 +1939,46 @@ spec:
                 idle:
                   type: string
                   description: Why no service, job or ledger runs here, if none is meant to.
+                maintenance:
+                  type: object
+                  description: It is present while maintenance is on.
+                  properties:
+                    since:
+                      type: integer
+                      format: int64
+                      description: When it was turned on, in ms since the epoch.
+                    bypass:
+                      type: string
+                      description: The path of the link that lets a browser through.
+                    pending:
+                      type: array
+                      items:
+                        type: string
+                        description: What still runs or serves. Maintenance is in effect once nothing does.
+                      x-kubernetes-list-type: atomic
+                notify:
+                  type: object
+                  description: The notifications, if the application has them.
+                  properties:
+                    problem:
+                      type: string
+                      description: Why messages or heartbeats are not delivered.
+                    test:
+                      type: object
+                      description: The result of the last `holdfast notify test`.
+                      properties:
+                        id:
+                          type: string
+                          description: Identifies the request.
+                        ok:
+                          type: boolean
+                          description: Whether every URL that was called has accepted the call.
+                        results:
+                          type: array
+                          items:
+                            type: string
+                            description: What happened for one URL.
+                          x-kubernetes-list-type: atomic
                 services:
                   type: array
                   items:
@@ -1838,6 +1999,9 @@ spec:
                         type: integer
                         format: int64
                         description: The number of ready instances.
+                      held:
+                        type: string
+                        description: Why this worker has no instances.
                       epoch:
                         type: integer
                         format: int64
@@ -2279,6 +2443,9 @@ spec:
                         problem:
                           type: string
                           description: Why the last comparison or repair did not finish.
+                    failedOverFrom:
+                      type: string
+                      description: "For a few minutes after a failover: the primary that failed."
                 migrations:
                   type: object
                   description: The schema migrations.
