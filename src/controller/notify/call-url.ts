@@ -18,7 +18,7 @@ export async function callUrl(url: URL, message?: Message): Promise<void> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const post = message && {
     method: 'POST',
-    headers: { 'content-type': 'application/json', 'idempotency-key': message.id },
+    headers: { 'content-type': 'application/json', 'user-agent': 'holdfast', 'idempotency-key': message.id },
     body: JSON.stringify(message),
   };
   let response: http.IncomingMessage;
