@@ -98,7 +98,13 @@ async function followChange(
     return status;
   };
   const until = (status: Status): boolean => isDecided(status, about);
-  const settings = { progress, until, quit: context.interrupted, pace: client.pace };
+  const settings = {
+    progress,
+    until,
+    quit: context.interrupted,
+    pace: client.pace,
+    target: targetOf(options, context),
+  };
   // A count applies to whichever version runs.
   return (
     (await (counts === undefined ? followRelease(poll, settings, first?.release) : follow(poll, settings))) ??

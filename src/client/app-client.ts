@@ -17,6 +17,7 @@ import type { Status } from '../platform/status.ts';
 import type { InstalledBackup } from './backup/backup-access.ts';
 import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';
+import type { Relay } from './local-port.ts';
 
 /** Says which application to operate, and on whose behalf. */
 export interface Target {
@@ -111,6 +112,8 @@ export interface DatabaseClient {
   url(request: UrlRequest): Promise<string>;
   /** Reaches the database with the migrator's account, or with the URL of an external one. */
   access(request?: Pick<UrlRequest, 'read'>): Promise<SqlAccess>;
+  /** Returns what connects a local client with the primary, or with a replica, wherever that is at the time. */
+  relay(request: Pick<UrlRequest, 'read'>): Promise<Relay>;
   /** Returns the files that the controller would apply, unless the application has none or runs a command. */
   migrationFiles(): Promise<MigrationSet | undefined>;
   /** Makes the controller compare the migrations with the database again, and apply those that are pending. */

@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../base/defined.ts';
 import type { SecretSource, App } from '../../app/model.ts';
+import { hasSqlProxy } from '../../app/service-access.ts';
 import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
@@ -377,6 +378,7 @@ function activeServices(
     service,
     env: environments[service.name] ?? {},
     template: templates[service.name] ?? '',
+    isProxied: hasSqlProxy(app, service),
     oldHealth: accepted?.app.services.find(({ name }) => name === service.name)?.health,
   }));
 }
