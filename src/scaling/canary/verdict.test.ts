@@ -119,3 +119,10 @@ test('a file whose steps cannot work is refused', () => {
   ] as const)
     assert.throws(() => appFromData({ name: 'shop', services: { web: { run: 'x', ...keys } } }), message);
 });
+
+test('during maintenance a step neither ends nor fails for its lack of traffic, unless a person promotes it', () => {
+  const [seen, facts] = [{ watchedFor: 600_000 }, { isInMaintenance: true }];
+  for (const lowTraffic of ['continue', 'abort'] as const)
+    assert.match(decided(seen, facts, { lowTraffic }), /^pause: .*maintenance/);
+  assert.match(decided(seen, { ...facts, request: { action: 'promote', stage: stageOf(CANARY) } }), /^50: /);
+});

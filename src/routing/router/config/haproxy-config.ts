@@ -22,7 +22,7 @@ import { GRPC_SCRIPT_LINE } from './grpc-status.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
-import { maintenanceLines, pageBytes, pageResponse } from './maintenance-lines.ts';
+import { bypassLines, maintenanceLines, pageBytes, pageResponse } from './maintenance-lines.ts';
 import { PRIMARY_SITE, primarySiteSection } from './primary-site.ts';
 import { PRIVATE_PATH_LINES } from './private-paths.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
@@ -189,6 +189,7 @@ function frontendSection(spec: RouterSpec): string[] {
     ...forwardingLines(spec),
     ...accessLogLines(spec),
     ...READY_LINES,
+    ...bypassLines(spec),
     ...(spec.hidesFiles === true ? PRIVATE_PATH_LINES : []),
     CROWDED_LINE,
     ...(fleet === undefined ? [] : [CLOSE_ON_SHUTDOWN_LINE]),

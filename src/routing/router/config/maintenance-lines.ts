@@ -40,16 +40,23 @@ export function withBypass(request: SmokeRequest, path: string | undefined): Smo
   return { ...request, headers: { ...headers, [name]: cookies } };
 }
 
-/** Returns the frontend's lines, which must follow those that set X-Forwarded-For. */
-export function maintenanceLines({ maintenance }: RouterSpec): string[] {
+/** Returns the lines that serve the link. They must precede those that hide Holdfast's files, which would refuse its path. */
+export function bypassLines({ maintenance }: RouterSpec): string[] {
   if (maintenance === undefined) return [];
-  const { page, retryAfter, allow } = maintenance;
-  const secret = token(maintenance.token, 'maintenance token');
-  const link = bypassPath(secret);
+  const link = bypassPath(token(maintenance.token, 'maintenance token'));
   const cookie = `"${bypassCookie(link)}; Path=/; HttpOnly; SameSite=Lax"`;
   return [
     `  http-request set-log-level silent if { path ${link} }`,
     `  http-request return status 302 hdr Location / hdr Set-Cookie ${cookie} hdr Cache-Control no-store if { path ${link} }`,
+  ];
+}
+
+/** Returns the lines that serve the page. They must follow those that set X-Forwarded-For. */
+export function maintenanceLines({ maintenance }: RouterSpec): string[] {
+  if (maintenance === undefined) return [];
+  const { page, retryAfter, allow } = maintenance;
+  const secret = token(maintenance.token, 'maintenance token');
+  return [
     `  acl is_team req.cook(${COOKIE}) -m str -- ${secret}`,
     ...allow.map((one) => `  acl is_team req.hdr_ip(x-forwarded-for,-1) -m ip ${network(one)}`),
     `  http-request return ${pageResponse(page, retryAfter)} unless is_team`,
