@@ -1,4 +1,5 @@
 /** Defines the commands that set an application up and run it on this machine. */
+import type { DoctorOptions } from '../doctor.ts';
 import { Argument, type Command } from 'commander';
 import type { AddCommand } from '../command.ts';
 import type { Shell } from '../completion.ts';
@@ -20,8 +21,13 @@ export function addSetup(add: AddCommand): void {
     .option('--no-compose', "ignore the folder's Compose file")
     .option('--offline', 'ask no builder or registry what the images declare (also: HOLDFAST_OFFLINE=1)');
   onCluster(
-    add('doctor', 'check this machine or a cluster, and say how to fix what is missing', async (c, o) =>
-      (await import('../doctor.ts')).doctor(o, c),
+    add<DoctorOptions>(
+      'doctor',
+      'check this machine or a cluster, and say how to fix what is missing',
+      async (c, o) => (await import('../doctor.ts')).doctor(o, c),
+    ).option(
+      '--production',
+      'also check what a production installation should have, and print the lines to add',
     ),
   );
   withoutCluster(

@@ -1,0 +1,43 @@
+/** The checks of `doctor --production`. */
+import { readTexts } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
+import { parseMergedApp } from '../../app/parse.ts';
+import type { Target } from '../app-client.ts';
+import { diagnose, onPlatform } from '../connect.ts';
+import type { Finding } from '../finding.ts';
+import { targetFlags } from '../problems.ts';
+import { productionChecklist, type ChecklistItem } from './checklist.ts';
+import { fileLines, type FileLines } from './file-lines.ts';
+
+export interface ProductionReport {
+  readonly findings: readonly Finding[];
+  /** What the file lacks, for all findings together. */
+  readonly add: readonly FileLines[];
+}
+
+function withoutSettings(item: ChecklistItem): Finding {
+  const { settings: _, ...finding } = item;
+  return finding;
+}
+
+/**
+ * Runs the usual checks, and then goes through the checklist.
+ * @throws UserError when there is no valid file
+ */
+export async function productionReport(target: Target): Promise<ProductionReport> {
+  const { file } = await locateApp(target.app, target.cwd);
+  const { app, data } = parseMergedApp(await readTexts([file, ...(target.values ?? [])], target.cwd));
+  const isCluster = await onPlatform(target, { machine: async () => false, cluster: async () => true });
+  const items = productionChecklist(app, { isCluster, flags: targetFlags(target) });
+  // The checklist says more about the backup. A key that exists only in the installation is lost with it.
+  const usual = (await diagnose(target))
+    .filter(({ check }) => check !== 'backup')
+    .map((one) => (one.check === 'backup key' ? { ...one, ok: false, warning: false } : one));
+  return {
+    findings: [...usual, ...items.map(withoutSettings)],
+    add: fileLines(
+      items.flatMap(({ settings = [] }) => settings),
+      data,
+    ),
+  };
+}
