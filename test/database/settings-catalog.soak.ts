@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { DatabaseSettings } from '../../src/app/database-settings.ts';
-import { nameRefusal } from '../../src/app/validation/refused-settings.ts';
+import { nameRefusal, refusedSettings } from '../../src/app/validation/refused-settings.ts';
 import { UserError } from '../../src/base/errors.ts';
 import { withTemporaryServer } from '../../src/database/server/temporary-server.ts';
 import { checkSettings } from '../../src/database/settings/check-settings.ts';
 import { needsRestart } from '../../src/database/settings/restart-settings.ts';
 import { setVariables } from '../../src/database/settings/set-variables.ts';
+import { COMMONLY_TUNED } from './commonly-tuned.ts';
 import { ALL_SERIES, InstalledMariadb } from '../support/installed-mariadb.ts';
 
 /** The variables that have a global value, and can be set in some way. */
@@ -52,13 +53,19 @@ for (const series of ALL_SERIES)
       innodb_io_capacity: '5000',
       thread_handling: 'pool-of-threads',
     });
-    t.diagnostic(`${allowed.length} variables`);
+    assert.deepEqual(refusedSettings({ database: { settings: COMMONLY_TUNED } }), []);
+    await check(COMMONLY_TUNED);
+    // A switch may need more than an empty server has only when it is turned on.
+    const switches = allowed.filter(([name, value]) => /^(?:ON|OFF)$/.test(value) && !needsRestart(name));
+    await check(Object.fromEntries(switches.map(([name, value]) => [name, value === 'ON' ? 'OFF' : 'ON'])));
+    t.diagnostic(`${allowed.length} variables, of which ${switches.length} switches were flipped`);
 
     const wrong: readonly (readonly [DatabaseSettings, RegExp])[] = [
       [{ time_zone: 'Europe/Bonn' }, /time_zone: Unknown or incorrect time zone/],
       [{ collation_server: 'klingon' }, /does not start with collation_server: .*klingon/],
       [{ performance_schema: 'maybe' }, /expected ON or OFF/],
       [{ performance_schema_max_digest: '100' }, /no such variable/],
+      [{ slow_query_log: 'maybe' }, /slow_query_log: expected ON or OFF/],
       [{ version: '12' }, /read only/],
       [{ timestamp: '1' }, /SESSION variable/],
       [{ innodb_log_file_size: '1G' }, /at most 256M/],

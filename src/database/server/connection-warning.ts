@@ -2,7 +2,7 @@
 import { listed } from '../../base/format.ts';
 import { shareInUse } from '../../base/limit-use.ts';
 import type { ServerLimits } from '../account-limits.ts';
-import { serviceOf } from '../accounts.ts';
+import { migratorUser, serviceOf } from '../accounts.ts';
 import type { ConnectionUse } from '../probe.ts';
 
 const RAISE = 'or raise database.settings.max_connections';
@@ -23,7 +23,8 @@ export function connectionWarning(
     const share = shareInUse({ used: use.byUser?.[user] ?? 0, most: connections });
     if (share === undefined || services.length === 0) return [];
     const who = `${listed(services.map(serviceOf))} ${services.length === 1 ? 'uses' : 'use'}`;
-    const effect = share === 'all' ? ', so further ones get error 1226' : '';
+    const also = user === migratorUser ? ', also those of migrations, the ledger and `database shell`' : '';
+    const effect = share === 'all' ? `, so further ones get error 1226${also}` : '';
     return [`${who} ${share} ${connections} allowed connections${effect}`];
   });
   if (crowded.length > 0)

@@ -38,11 +38,19 @@ export class ReplicatedApp implements AsyncDisposable {
     this.#app = app;
   }
 
+  get namespace(): string {
+    return this.#app.namespace;
+  }
+
   /** With one server, to begin with. */
-  static async start(holdfast: Holdfast, namespace = 'replicated'): Promise<ReplicatedApp> {
+  static async start(
+    holdfast: Holdfast,
+    namespace = 'replicated',
+    database: DatabaseSpec = {},
+  ): Promise<ReplicatedApp> {
     const app = new ReplicatedApp(new TestApp(holdfast, await holdfast.namespace(namespace), NAME));
     await app.#app.create('v1', 'ConfigMap', 'migrations', { data: MIGRATIONS });
-    await app.apply({ topology: 'single' });
+    await app.apply({ topology: 'single', ...database });
     await app.ready();
     return app;
   }

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { appFromData } from '../app/parse.ts';
+import { publishedSettings, serverLimits, type ServerLimits } from './account-limits.ts';
+import { adminUser, migratorUser, serviceUser, type Account } from './accounts.ts';
+import { connectionWarning } from './server/connection-warning.ts';
+
+const account = (user: string): Account => ({ user, password: 'secret' });
+
+function limitsOf(services: Record<string, object>, database: object = {}): ServerLimits {
+  const app = appFromData({
+    name: 'shop',
+    services: Object.fromEntries(
+      Object.entries(services).map(([name, keys]) => [name, { run: 'x', ...keys }]),
+    ),
+    routes: { '/': Object.keys(services)[0] },
+    database: { topology: 'single', ...database },
+  });
+  const logins = app.services.map(({ name }) => account(serviceUser(name)));
+  return serverLimits(
+    { database: 'shop', admin: account(adminUser), migrator: account(migratorUser), services: logins },
+    publishedSettings(app),
+  );
+}
+
+test('an application with the default bounds publishes nothing, and each service keeps 500 connections', () => {
+  assert.deepEqual(
+    publishedSettings(
+      appFromData({ name: 'shop', services: { web: { run: 'x' } }, database: { topology: 'single' } }),
+    ),
+    {},
+  );
+  const { maxConnections, limits } = limitsOf({ web: {}, mail: { instances: { max: 40 } } });
+  assert.deepEqual(
+    [maxConnections, ...Object.values(limits).map(({ connections }) => connections)],
+    [2_550, 500, 2_000],
+  );
+});
+
+test('all accounts together leave connections for Holdfast, and none is without a limit', async () => {
+  const services = fc.array(fc.integer({ min: 2, max: 100 }), { minLength: 1, maxLength: 5 });
+  const set = fc.option(fc.integer({ min: 20, max: 5_000 }), { nil: undefined });
+  await fc.assert(
+    fc.asyncProperty(services, fc.nat(4), set, async (bounds, people, most) => {
+      const { maxConnections, limits } = limitsOf(
+        Object.fromEntries(bounds.map((max, n) => [`s${n}`, { instances: { max } }])),
+        {
+          accounts: Object.fromEntries(
+            Array.from({ length: people }, (_, n) => [`p${n}`, { access: 'read' }]),
+          ),
+          settings: most === undefined ? {} : { max_connections: most },
+        },
+      );
+      const counts = Object.values(limits).map(({ connections }) => connections);
+      assert.equal(maxConnections, most ?? maxConnections);
+      assert.equal(counts.filter((count) => count >= 1).length, bounds.length + people);
+      // A share that rounds to nothing is one connection.
+      assert.ok(
+        counts.reduce((sum, count) => sum + count) <=
+          maxConnections - 10 + counts.filter((count) => count === 1).length,
+      );
+    }),
+    { seed: 1 },
+  );
+});
+
+test("a service with changesSchema is limited and named through the migrator's account", () => {
+  const { limits } = limitsOf({ blog: { changesSchema: true } });
+  assert.match(
+    connectionWarning({ used: 530, most: 550, byUser: { [migratorUser]: 525 } }, limits) ?? '',
+    /^blog uses all 525 allowed connections/,
+  );
+  assert.equal(
+    connectionWarning({ used: 300, most: 550, byUser: { [migratorUser]: 295 } }, limits),
+    undefined,
+  );
+});
+
+test('an account cannot have the name of a service or the migrator, nor an external database', () => {
+  for (const name of ['web', 'migrator'])
+    assert.throws(
+      () => limitsOf({ web: {} }, { accounts: { [name]: { access: 'read' } } }),
+      /choose another name/,
+    );
+  const external = { topology: 'external', url: { from: 'URL' }, accounts: { analyst: { access: 'read' } } };
+  assert.throws(() => limitsOf({ web: {} }, external), /database.accounts: remove it/);
+});
