@@ -106,6 +106,11 @@ function addData(add: AddCommand): void {
       'load and check everything, list what --replace would drop, and keep the database as it is',
     )
     .option('--replace', 'replace everything in the database, once the whole dump has loaded')
+    .option(
+      '--maintenance',
+      'with --replace: keep users, workers and jobs out until the instances have restarted',
+    )
+    .option('--no-maintenance', 'do not offer that on a terminal')
     .option('--database <name>', 'the database to take from a dump that has several')
     .option('--allow-no-primary-key', 'accept tables without a primary key on Galera');
 }

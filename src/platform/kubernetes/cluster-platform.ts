@@ -35,7 +35,7 @@ import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
 import type { AppObject, ConfigMap, Secret, Pod } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
-import { replicaIn } from './state/config-map-state-store.ts';
+import { maintenanceOf, replicaIn } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
 import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
@@ -292,7 +292,11 @@ export class ClusterPlatform {
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
     const replica = this.#startsEarly() ? undefined : replicaIn(memory);
-    const serving = servingOf({ canaries: this.#input.canaries, replicaSite: replica });
+    const serving = servingOf({
+      canaries: this.#input.canaries,
+      replicaSite: replica,
+      maintenance: maintenanceOf(object),
+    });
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
       serving.idle !== undefined ||
