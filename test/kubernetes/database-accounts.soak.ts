@@ -90,7 +90,11 @@ describe('the accounts and the volumes of a database on a cluster', () => {
       'cd /var/lib/holdfast && fallocate -l $(df --output=size,used . | awk "NR == 2 { print int(\\$1 * 0.78 - \\$2) }")K filler',
     );
     await untilSizes('1536Mi');
-    await fill('rm /var/lib/holdfast/filler');
+    await fill('cd /var/lib/holdfast && fallocate -l 500M more');
+    await app.until('the App warns at the limit', async () =>
+      /its volume is \d+ % full/.test(await kubectl('get', 'app', 'ledger', '-o', 'json')),
+    );
+    await fill('rm /var/lib/holdfast/more /var/lib/holdfast/filler');
     assert.equal((await app.pods())[0]?.metadata.uid, metadata.uid);
     assert.equal(
       (await app.conditions()).find(({ type }) => type === 'VolumeAsWanted'),

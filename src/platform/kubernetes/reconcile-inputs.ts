@@ -16,6 +16,7 @@ import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
 import { hasOwnDatabase, recordSteps } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
 import { growthSteps } from './database/volume-growth.ts';
+import type { FillingVolumes } from './database/volume-watch.ts';
 import { storageIn } from './volumes/volume-problems.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { ConfigMapStateStore } from './state/config-map-state-store.ts';
@@ -101,6 +102,7 @@ export async function reconcileInputs(
   const apps = [app, active, accepted].filter((known) => known !== undefined);
   const current = app ?? active;
   const agent = agents?.of(key, singlePod(current, view, namespace));
+  const filling = fillingVolumes(agents, current, { view, namespace, name });
   const platform = new ClusterPlatform({
     client,
     view,
@@ -117,6 +119,7 @@ export async function reconcileInputs(
     loadLooks: loadLooks.of(key),
     computed,
     agent,
+    filling,
     probes: probes?.of(key),
   });
   const known = {
@@ -135,7 +138,11 @@ export async function reconcileInputs(
   const upkeep = [
     ...lost.steps,
     ...(hasOwnDatabase(current) ? recordSteps(record) : []),
-    ...growthSteps(current, storageIn(view, known), fillingVolumes(agents, current, known)),
+    ...growthSteps(
+      current,
+      storageIn(view, known),
+      Object.values(filling).map(({ size }) => size),
+    ),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
     ...backupNoteSteps({ ...known, app: current, accepted }),
@@ -158,7 +165,7 @@ function silentOf(nodes: ReconcileServices['nodes']): ReadonlyMap<string, number
   return nodes?.silent ?? new Map();
 }
 
-/** The servers are polled only if their volumes may grow. */
+/** The servers are polled only if their volumes may grow, or somebody is to be told that they fill up. */
 function fillingVolumes(
   agents: SingleAgents | undefined,
   app: App | undefined,
@@ -167,12 +174,13 @@ function fillingVolumes(
     namespace,
     name,
   }: { readonly view: ClusterView; readonly namespace: string; readonly name: string },
-): readonly number[] {
-  const servers = app?.database !== undefined && 'maxStorage' in app.database ? databaseServers(app) : [];
+): FillingVolumes {
+  const isWatched = app?.database !== undefined && ('maxStorage' in app.database || app.notify !== undefined);
+  const servers = isWatched ? databaseServers(app) : [];
   const addresses = servers.flatMap(
     ({ pod }) => view.get<Pod>('Pod', { namespace, name: pod })?.status?.podIP ?? [],
   );
-  return agents?.volumes.of(`${namespace}/${name}`, addresses) ?? [];
+  return agents?.volumes.of(`${namespace}/${name}`, addresses) ?? {};
 }
 
 function singlePod(app: App | undefined, view: ClusterView, namespace: string): Pod | undefined {

@@ -6,11 +6,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { inUrl } from '../../../base/host-and-port.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
-import { shouldGrow } from '../../../database/storage/volume-warning.ts';
+import { shouldGrow, volumeWarnings } from '../../../database/storage/volume-warning.ts';
 import { PORTS } from '../objects/names.ts';
 import { isConditionTrue, type Pod } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
-import { FillingVolumes } from './filling-volumes.ts';
+import { VolumeWatch, type FillingVolume } from './volume-watch.ts';
 
 /** Every new stamp causes a write to the API server, so a healthy server is polled rarely. */
 const READY_INTERVAL_MS = 60_000;
@@ -18,8 +18,7 @@ const UNREADY_INTERVAL_MS = 2_000;
 const ANSWER_TIMEOUT_MS = 2_000;
 
 export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'> & {
-  /** The size of its file system in bytes, if that is full enough to grow. */
-  readonly filling?: number | undefined;
+  readonly filling?: FillingVolume | undefined;
 };
 
 /** Returns undefined when the agent at this address does not respond. */
@@ -28,7 +27,9 @@ export type FetchAgentReport = (address: string) => Promise<AgentReport | undefi
 export const fetchAgentReport: FetchAgentReport = async (address) => {
   const url = `http://${inUrl(address)}:${PORTS.state}/state`;
   const state = await fetchPodState(url, agentStateSchema, { timeoutMs: ANSWER_TIMEOUT_MS });
-  const filling = state?.volume && shouldGrow(state.volume) ? state.volume.size : undefined;
+  const volume = state?.volume;
+  const filling =
+    volume && shouldGrow(volume) ? { size: volume.size, warnings: volumeWarnings(volume) } : undefined;
   return state && { stamp: state.stamp, mismatch: state.mismatch, problem: state.problem, filling };
 };
 
@@ -49,13 +50,13 @@ export interface SingleAgentsDependencies {
 
 export class SingleAgents {
   /** These are polled with any topology. */
-  readonly volumes: FillingVolumes;
+  readonly volumes: VolumeWatch;
   readonly #deps: SingleAgentsDependencies;
   readonly #polled = new Map<string, Polled>();
 
   constructor(deps: SingleAgentsDependencies) {
     this.#deps = deps;
-    this.volumes = new FillingVolumes(deps);
+    this.volumes = new VolumeWatch(deps);
   }
 
   /** Returns the pod's latest report and keeps polling it. Without a pod, polling stops. */

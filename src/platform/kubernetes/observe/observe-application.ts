@@ -31,6 +31,7 @@ import { missingUserObject, type FindUserObject } from '../objects/user-objects.
 import { databaseClaim, impossibleChange } from './claim-change.ts';
 import type { ConfirmedRouters } from '../routers/confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
+import type { FillingVolumes } from '../database/volume-watch.ts';
 import { nodePortUrl } from './node-port-url.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
 import type { ReconcileCache } from '../reconcile-cache.ts';
@@ -94,6 +95,7 @@ export interface ApplicationInput extends AppRef {
   readonly confirmed: ConfirmedRouters;
   /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
+  readonly filling?: FillingVolumes | undefined;
   readonly probes?: UnreadyProbes | undefined;
   /** The App's last reported `DatabaseReady` condition. */
   readonly databaseReady?: Condition | undefined;
@@ -287,7 +289,8 @@ function databaseObservation(
   const members = servers.map((one) => {
     const ip = isSingle ? undefined : one.pod?.status?.podIP;
     const own = ip === undefined ? address : hostAndPort(ip, PORTS.member);
-    return observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
+    const member = observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
+    return { ...member, ...volumeWarningsOf(one.pod, input) };
   });
   const problems = servers.map(({ claim }) =>
     impossibleChange(databaseClaim(database), claim, view.all('StorageClass')),
@@ -310,6 +313,14 @@ function databaseObservation(
       outlook: failoverReadinessOf(desired.app, view, input),
     }),
   };
+}
+
+function volumeWarningsOf(
+  pod: Pod | undefined,
+  { filling = {} }: ApplicationInput,
+): Pick<DatabaseMember, 'warnings'> {
+  const { warnings = [] } = filling[pod?.status?.podIP ?? ''] ?? {};
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 /** A single server keeps serving for as long as a failed check or a missing zone holds back its change to several. */
