@@ -4,10 +4,14 @@
  */
 const REFRESH_MS = 4_000;
 const RETRIES = 10;
+/** A payment is sent again once a second while there is no connection, this many times. */
+const PAYMENT_RETRIES = 60;
+const MOST_CENTS = 100_000_000;
 
 const element = (id) => document.getElementById(id);
 const names = new Map();
-const state = { session: readSession(), refreshing: false };
+/** `visit` changes with each login and logout, so that a late response is not shown to the next member. */
+const state = { session: readSession(), visit: 0, refreshing: undefined };
 
 class Refused extends Error {
   constructor(status, message) {
@@ -52,25 +56,36 @@ async function answerOf(response) {
 async function logIn(email, password) {
   const user = email.trim().toLowerCase();
   const { token } = await request('POST', '/login/session', { body: { email: user, password }, user });
-  saveSession({ email: user, token });
+  changeMember({ email: user, token });
   clear();
-  render();
   await refresh();
 }
 
 async function logOut() {
   await request('DELETE', '/login/session').catch(() => undefined); // A session that is already gone is fine.
-  saveSession(undefined);
+  changeMember(undefined);
   show('good', 'You are logged out.');
+}
+
+/** Removes everything of the former member from the page. */
+function changeMember(session) {
+  state.visit++;
+  saveSession(session);
+  element('pay').reset();
+  delete element('pay').dataset.key;
+  for (const id of ['balance', 'community-instance', 'calls', 'login-instance', 'since'])
+    element(id).textContent = '–';
+  for (const id of ['transfers', 'members']) element(id).replaceChildren();
   render();
 }
 
 async function refresh() {
-  if (state.session === undefined || state.refreshing) return;
-  state.refreshing = true;
+  const { visit } = state;
+  if (state.session === undefined || state.refreshing === visit) return;
+  state.refreshing = visit;
   try {
     const session = await request('GET', '/login/session');
-    if (state.session === undefined) return;
+    if (state.visit !== visit) return;
     saveSession({ ...state.session, token: session.token });
     renderSession(session);
     const [balance, { transfers }, { members }] = await Promise.all([
@@ -78,14 +93,15 @@ async function refresh() {
       request('GET', '/transfers'),
       request('GET', '/members'),
     ]);
+    if (state.visit !== visit) return;
     renderBalance(balance);
     renderMembers(members);
     renderTransfers(transfers);
     clear('lost-contact');
   } catch (error) {
-    explain(error);
+    if (state.visit === visit) explain(error, 'Retrying.');
   } finally {
-    state.refreshing = false;
+    if (state.refreshing === visit) state.refreshing = undefined;
   }
 }
 
@@ -95,7 +111,9 @@ async function pay(form) {
   form.dataset.key ??= randomKey();
   const headers = { 'idempotency-key': form.dataset.key };
   const body = { to: to.trim().toLowerCase(), cents: parseCents(amount), memo };
-  await request('POST', '/transfers', { body, headers });
+  if (body.cents < 1 || body.cents > MOST_CENTS)
+    return show('bad', `The amount must be from ${formatCents(1)} to ${formatCents(MOST_CENTS)}.`);
+  if (!(await sendPayment({ body, headers }))) return;
   show('good', `Paid ${formatCents(body.cents)} to ${names.get(body.to) ?? body.to}.`);
   form.reset();
   delete form.dataset.key;
@@ -103,23 +121,47 @@ async function pay(form) {
   await refresh();
 }
 
-function explain(error) {
+/** Returns whether the payment was made and its member is still there. Its idempotency key makes every retry safe. */
+async function sendPayment(options) {
+  const { visit } = state;
+  for (let attempt = 1; state.visit === visit; attempt++) {
+    try {
+      await request('POST', '/transfers', options);
+      return state.visit === visit;
+    } catch (error) {
+      if (state.visit !== visit) break;
+      if (error instanceof Refused) throw error;
+      if (attempt > PAYMENT_RETRIES) {
+        show('unconfirmed', 'The payment is not confirmed. Press Pay again: it will not be made twice.');
+        break;
+      }
+      show('payment', 'No connection to the server. The payment is sent when it is back.');
+      await new Promise((resolve) => setTimeout(resolve, 1000));
+    }
+  }
+  return false;
+}
+
+/** @param next what follows if there is no connection */
+function explain(error, next = 'Please try again.') {
   const lost = error instanceof Refused && error.status === 401 && state.session !== undefined;
   if (lost) {
-    saveSession(undefined);
+    changeMember(undefined);
     show('bad', 'Logged out: the session is gone. Please log in again.');
-    render();
   } else if (error instanceof Refused) {
     show('bad', `${error.message[0].toUpperCase()}${error.message.slice(1)}.`);
-  } else {
-    show('lost-contact', 'No connection to the server. Retrying.');
+  } else if (
+    element('notice').hidden ||
+    !['payment', 'unconfirmed'].includes(element('notice').dataset.reason)
+  ) {
+    show('lost-contact', `No connection to the server. ${next}`);
   }
 }
 
-/** Shows a notice. `kind` is good, wait, bad or lost-contact. */
+/** Shows a notice. `kind` is good, bad, or the reason for a wait. */
 function show(kind, text) {
   const notice = element('notice');
-  notice.dataset.kind = kind === 'lost-contact' ? 'wait' : kind;
+  notice.dataset.kind = ['good', 'bad'].includes(kind) ? kind : 'wait';
   notice.dataset.reason = kind;
   notice.textContent = text;
   notice.hidden = false;
