@@ -1,5 +1,5 @@
 /** Reads the log files of processes on this machine, while they are being written and truncated. */
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { jobId } from '../../app/jobs/job-id.ts';
 import { UserError } from '../../base/errors.ts';
@@ -8,6 +8,7 @@ import { sleep } from '../../base/sleep.ts';
 import { sizeOf } from '../../platform/machine/processes/log-file.ts';
 import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { LogLine, LogQuery } from '../app-client.ts';
+import { inTimeOrder, timedByText, WITH_CONTROLLER } from '../log-order.ts';
 
 /** The polling interval for followed files, in ms. */
 const FOLLOW_INTERVAL = 150;
@@ -100,13 +101,19 @@ export async function readLogs(
   const wants = (id: string): boolean =>
     about === undefined
       ? id !== 'controller'
-      : [about, jobId(about)].includes(id) ||
+      : about === WITH_CONTROLLER ||
+        [about, jobId(about)].includes(id) ||
         (id.startsWith(`${about}-`) && /^\d+$/.test(id.slice(about.length + 1)));
   const ids = await logIds(folder);
   const chosen = ids.filter(wants);
   if (ids.length === 0) throw new UserError('nothing has run here yet; start it: holdfast up');
   if (chosen.length === 0 && about !== undefined)
     throw new UserError(`no output of "${about}"; there is ${ids.join(', ')}`);
-  for (const id of chosen) for (const line of await lastLines(folder, id, lines)) onLine(line);
+  const sources = chosen.map(async (id) => {
+    const last = await lastLines(folder, id, lines);
+    const { mtimeMs = 0 } = (await stat(join(folder, `${id}.log`)).catch(unlessMissing)) ?? {};
+    return timedByText(last, mtimeMs);
+  });
+  for (const line of inTimeOrder(await Promise.all(sources))) onLine(line);
   if (follow) await followLogs(folder, wants, onLine, signal);
 }

@@ -11,6 +11,8 @@ export interface TailOptions {
   readonly find: () => LogSource | undefined;
   /** How many existing lines to start with. The default is all of them. */
   readonly tailLines: number | undefined;
+  /** The timestamp of the last line that has been read already. */
+  readonly after?: string | undefined;
   readonly onLine: (line: LogLine) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -22,11 +24,12 @@ export class ContainerTail {
   readonly #client: KubeClient;
   readonly #options: TailOptions;
   /** The timestamp of the last line seen. It removes duplicates, because `sinceTime` has a resolution of one second. */
-  #last = '';
+  #last: string;
 
   constructor(client: KubeClient, options: TailOptions) {
     this.#client = client;
     this.#options = options;
+    this.#last = options.after ?? '';
   }
 
   /** Follows until the pod is gone or the signal is aborted. It never rejects. */

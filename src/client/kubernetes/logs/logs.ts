@@ -2,17 +2,22 @@
 import { UserError } from '../../../base/errors.ts';
 import { logLineAsText } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
+import { isForbidden } from '../../../kube/kube-error.ts';
+import { keyOf } from '../../../kube/kube-object.ts';
 import type { Selector } from '../../../kube/list.ts';
 import { CONTROLLERS } from '../../../platform/kubernetes/objects/names.ts';
 import type { LogLine, LogQuery, Target } from '../../app-client.ts';
+import { inTimeOrder, WITH_CONTROLLER } from '../../log-order.ts';
 import type { AppRef } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';
 import { isSelected, type LogSource } from './log-source.ts';
-import { findLogSources, followPodLogs, lastLogLines } from './pod-logs.ts';
+import { findLogSources, followPodLogs, lastStampedLines } from './pod-logs.ts';
 
 export interface PodChoice {
   readonly selector: Selector;
   readonly wants: (source: LogSource) => boolean;
+  /** The controller's lines about this application are read too. */
+  readonly withControllerOf?: AppRef;
 }
 
 /** The operator's pods, which serve all applications. */
@@ -20,6 +25,7 @@ export const CONTROLLER_PODS: PodChoice = { selector: CONTROLLERS, wants: () => 
 
 /** @param about a service, a component, a pod or `POD/CONTAINER`; undefined selects everything */
 export function appPods(ref: AppRef, about: string | undefined): PodChoice {
+  if (about === WITH_CONTROLLER) return { ...appPods(ref, undefined), withControllerOf: ref };
   return { selector: appSelector(ref), wants: (source) => isSelected(source, about) };
 }
 
@@ -30,23 +36,55 @@ interface LogRequest extends PodChoice {
 
 /** Holdfast's own containers log JSON, which is converted to the text that a machine would show. */
 export async function readPodLogs(client: KubeClient, request: LogRequest, target: Target): Promise<void> {
-  const { selector, wants, query } = request;
+  const { selector, wants, query, withControllerOf } = request;
   const onLine = ({ id, text }: LogLine): void => request.onLine({ id, text: logLineAsText(text) });
   const sources = await findLogSources(client, selector);
   if (!sources.some(wants)) throw noSuchSource(query.about, sources);
-  if (query.follow) {
-    const onError = (error: unknown): void => target.notify(`holdfast: ${String(error)}`);
-    return followPodLogs(client, {
-      selector,
-      wants,
-      count: query.lines,
-      onLine,
-      onError,
-      signal: target.interrupted,
-    });
+  const groups = [
+    { selector, wants, sources: sources.filter(wants), keeps: () => true },
+    ...(withControllerOf === undefined ? [] : await controllerGroup(client, withControllerOf, target)),
+  ];
+  const after = new Map<string, string>();
+  const existing = groups.flatMap(({ sources: own, keeps }) =>
+    own.map(async (source) => {
+      const lines = await lastStampedLines(client, source, query.lines);
+      after.set(source.id, lines.at(-1)?.at ?? '');
+      return lines.filter(keeps).map(({ at, text }) => ({ id: source.id, text, at: Date.parse(at) || 0 }));
+    }),
+  );
+  for (const line of inTimeOrder(await Promise.all(existing))) onLine(line);
+  if (!query.follow) return;
+  const onError = (error: unknown): void => target.notify(`holdfast: ${String(error)}`);
+  const common = { count: query.lines, after, onError, signal: target.interrupted };
+  await Promise.all(
+    groups.map((group) =>
+      followPodLogs(client, {
+        ...group,
+        ...common,
+        onLine: (line) => void (group.keeps(line) && onLine(line)),
+      }),
+    ),
+  );
+}
+
+interface SourceGroup extends PodChoice {
+  readonly sources: readonly LogSource[];
+  readonly keeps: (line: Pick<LogLine, 'text'>) => boolean;
+}
+
+/** One controller serves all applications, and the users of a namespace may lack the permission to read its log. */
+async function controllerGroup(client: KubeClient, app: AppRef, { notify }: Target): Promise<SourceGroup[]> {
+  try {
+    const sources = await findLogSources(client, CONTROLLERS);
+    await Promise.all(sources.map((source) => lastStampedLines(client, source, 1)));
+    const keeps = ({ text }: Pick<LogLine, 'text'>): boolean =>
+      logLineAsText(text).includes(` ${keyOf(app)}: `);
+    return [{ ...CONTROLLER_PODS, sources, keeps }];
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    notify("The controller's log is left out, because you lack the permission to read it.");
+    return [];
   }
-  for (const source of sources.filter(wants))
-    for (const line of await lastLogLines(client, source, query.lines)) onLine(line);
 }
 
 function noSuchSource(about: string | undefined, sources: readonly LogSource[]): UserError {

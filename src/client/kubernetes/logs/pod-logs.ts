@@ -10,7 +10,7 @@ import type { Selector } from '../../../kube/list.ts';
 import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { LogLine } from '../../app-client.ts';
 import { ContainerTail } from './container-tail.ts';
-import { logPath, logSources, type LogSource } from './log-source.ts';
+import { logPath, logSources, stampedLine, type LogSource, type StampedLine } from './log-source.ts';
 
 /** Returns the containers of the selected pods, oldest pod first. */
 export async function findLogSources(client: KubeClient, selector: Selector): Promise<LogSource[]> {
@@ -21,14 +21,25 @@ export async function findLogSources(client: KubeClient, selector: Selector): Pr
 
 /** Returns the last lines of a container, or none if it is gone or has not started. */
 export async function lastLogLines(client: KubeClient, source: LogSource, count: number): Promise<LogLine[]> {
+  return (await lastStampedLines(client, source, count)).map(({ text }) => ({ id: source.id, text }));
+}
+
+export async function lastStampedLines(
+  client: KubeClient,
+  source: LogSource,
+  count: number,
+): Promise<StampedLine[]> {
   if (!source.started || count === 0) return [];
-  const { status, body } = await client.raw('GET', logPath(source, { tailLines: String(count) }));
+  const { status, body } = await client.raw(
+    'GET',
+    logPath(source, { tailLines: String(count), timestamps: 'true' }),
+  );
   // The container may have gone since its pod was listed.
   if (status === 404 || status === 400) return [];
   if (status >= 300) throw apiError(`read the output of ${source.id}`, status, body);
   const text = body.toString();
   const found = (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n');
-  return text === '' ? [] : found.map((line) => ({ id: source.id, text: line }));
+  return text === '' ? [] : found.map(stampedLine);
 }
 
 export interface PodLogOptions {
@@ -36,6 +47,8 @@ export interface PodLogOptions {
   readonly wants: (source: LogSource) => boolean;
   /** How many existing lines to start with. */
   readonly count: number;
+  /** By source id, the timestamp of the last line that has been read already. */
+  readonly after?: ReadonlyMap<string, string>;
   readonly onLine: (line: LogLine) => void;
   readonly onError: (error: unknown) => void;
   readonly signal: AbortSignal;
@@ -56,7 +69,8 @@ export async function followPodLogs(client: KubeClient, following: PodLogOptions
       const key = `${pod.metadata.uid ?? ''}/${source.container}`;
       if (tails.has(key) || !source.started) continue;
       const find = (): LogSource | undefined => sourceIn(informer.get(keyOf(pod.metadata)), source, pod);
-      const tail = new ContainerTail(client, { find, tailLines, onLine, onError });
+      const after = tailLines === undefined ? undefined : following.after?.get(source.id);
+      const tail = new ContainerTail(client, { find, tailLines, after, onLine, onError });
       tails.set(key, tail.follow(signal));
     }
   };
