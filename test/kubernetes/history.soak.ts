@@ -65,7 +65,7 @@ test('traffic, an access log line, a scaling and a failover appear, also in the 
   t.diagnostic(JSON.stringify(history));
   assert.partialDeepStrictEqual(JSON.parse(line ?? '{}'), { path: '/ready', service: 'login' });
   assert.deepEqual(
-    history.events.map(({ kind, part }) => `${kind} ${part}`),
+    history.events.filter(({ kind }) => kind !== 'server-down').map(({ kind, part }) => `${kind} ${part}`),
     ['release application', 'scaling login', 'failover database'],
   );
 

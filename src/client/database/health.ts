@@ -3,6 +3,7 @@ import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import { failoverReadiness, type FailoverReadiness } from '../../database/cluster/failover-readiness.ts';
+import { outageText } from '../../database/cluster/outage.ts';
 import type { Status } from '../../platform/status.ts';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';
@@ -55,8 +56,21 @@ export async function readLease(client: AppClient, signal: AbortSignal): Promise
   return store.read(signal);
 }
 
-/** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
+/** Says what would happen if the primary failed now, or what has happened if it has failed already. */
 export function failoverOf(
+  database: Status['database'],
+  lease: DatabaseLease | undefined,
+): FailoverReadiness {
+  const { topology, state, members = [] } = database;
+  const outage = lease && outageText(lease, members);
+  if (outage !== undefined) return { sentence: outage, outage, isSafe: false };
+  if (topology === 'single' && state !== 'ready')
+    return { sentence: 'The only server is down, so there is none to take over.', isSafe: false };
+  return readinessOf(database, lease);
+}
+
+/** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
+function readinessOf(
   { topology, members = [] }: Status['database'],
   lease: DatabaseLease | undefined,
 ): FailoverReadiness {

@@ -52,6 +52,7 @@ export function changesBetween(before: Observation | undefined, after: Observati
     primary !== undefined && primary !== primaryIn(before) && (after.database.members?.length ?? 0) > 1;
   return [
     ...parts,
+    ...serverChanges(before, after).map(({ part, kind, text }) => state(part, kind, text)),
     ...(isNew ? [state('database', 'state', `the primary is ${primary}`)] : []),
     ...instances,
     ...reportChanges(before?.router.report, after.router.report).map(({ part, text, isProblem }) =>
@@ -59,6 +60,20 @@ export function changesBetween(before: Observation | undefined, after: Observati
     ),
     ...jobs,
   ];
+}
+
+/** The database's own entry describes a single server. A server's first start is not worth a line. */
+function serverChanges(before: Observation | undefined, after: Observation): Omit<ControllerEvent, 'at'>[] {
+  const { members = [] } = after.database;
+  const known = new Map(before?.database.members?.map((member) => [member.id, member]));
+  return (members.length > 1 ? members : []).flatMap(({ id, state, problem }) => {
+    const was = known.get(id);
+    if (was === undefined) return [];
+    const isNews = was.state === 'ready' ? state !== 'ready' : state === 'ready' && was.problem !== undefined;
+    if (!isNews) return [];
+    const text = `server ${id} is ${state}${problem === undefined ? '' : `: ${problem}`}`;
+    return [{ part: 'database', kind: problem === undefined ? 'state' : 'problem', text }];
+  });
 }
 
 function primaryIn(observed: Observation | undefined): string | undefined {

@@ -1,6 +1,10 @@
-/** Records an application's history in the controller's memory. */
+/** Records an application's history: its traffic in the controller's memory, and its events in a file too. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeJson } from '../../base/files.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
 import type { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
-import type { History } from '../../platform/history.ts';
+import type { History, TimelineEvent } from '../../platform/history.ts';
 import { recordTraffic } from '../../platform/history/record-traffic.ts';
 import { handoffSessions } from '../../platform/history/status-changes.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
@@ -13,20 +17,22 @@ const POLL_INTERVAL = 10_000;
 
 /**
  * Records until `signal` is aborted.
+ * @param folder where the events are kept for the next controller
  * @returns a function that returns the history so far
  */
 export function recordHistory<P extends ResolvedApp>(
   controller: Controller<P>,
   router: RuntimeSocket,
   signal: AbortSignal,
+  folder?: string,
 ): () => History {
-  const timeline = new Timeline();
+  const { timeline, save } = openTimeline(folder && join(folder, 'timeline.json'));
   let due: NodeJS.Immediate | undefined;
   const observe = (): void => {
     due = undefined;
     const status = signal.aborted ? undefined : controller.status();
     const revisions = controller.store.desired?.active?.templates ?? {};
-    if (status !== undefined) timeline.observe(Date.now(), { status, revisions });
+    if (status !== undefined && timeline.observe(Date.now(), { status, revisions })) save();
   };
   // The status reflects an event only once the reconciliation has stored its observation.
   const forget = controller.onEvent(() => (due ??= setImmediate(observe)));
@@ -46,4 +52,18 @@ export function recordHistory<P extends ResolvedApp>(
   };
   const traffic = recordTraffic(read, signal);
   return () => ({ ...traffic(), events: timeline.events(Date.now()), notes: [] });
+}
+
+/** A file that cannot be read or written costs only the events of earlier controllers. */
+function openTimeline(path: string | undefined): { readonly timeline: Timeline; readonly save: () => void } {
+  const found = orUndefined((): unknown => JSON.parse(readFileSync(path ?? '', 'utf8')));
+  const earlier = Array.isArray(found) ? (found as TimelineEvent[]) : [];
+  const text = 'it started, and nothing was recorded while it did not run';
+  const timeline = new Timeline([...earlier, { at: Date.now(), kind: 'start', part: 'controller', text }]);
+  let writing = Promise.resolve();
+  const save = (): void => {
+    if (path !== undefined)
+      writing = writing.then(() => writeJson(path, timeline.events(Date.now()))).catch(() => undefined);
+  };
+  return { timeline, save };
 }

@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY } from '../../../test/support/statuses.ts';
+import { HEALTHY, PRIMARY, REPLICA } from '../../../test/support/statuses.ts';
+import { defined } from '../../base/defined.ts';
+import { AWAITS_RESTART } from '../../database/cluster/restart-order.ts';
 import { holdReason } from '../../database/migration-hold.ts';
 import { HISTORY_SPAN } from '../../platform/history.ts';
 import { BARE_STATUS } from '../../platform/sample-observations.ts';
-import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
+import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import { Timeline, type Snapshot } from './timeline.ts';
 
 interface Facts {
   readonly revision?: string;
   readonly primary?: string;
+  readonly failedOverFrom?: string;
   readonly migrations?: readonly [state: string, applied: number];
   readonly service?: Partial<ServiceStatus>;
   readonly instance?: Partial<InstanceStatus>;
@@ -18,6 +21,7 @@ interface Facts {
 function snapshot({
   revision = 'a',
   primary,
+  failedOverFrom,
   migrations = ['applied', 1],
   service,
   instance,
@@ -30,7 +34,7 @@ function snapshot({
     status: {
       ...BARE_STATUS,
       services: [{ name: 'web', stateful: true, wanted: 1, ready: 1, instances, ...service }],
-      database: { topology: 'replication', state: 'ready', members },
+      database: { topology: 'replication', state: 'ready', members, ...defined({ failedOverFrom }) },
       migrations: { state: migrations[0], applied: migrations[1], pending: 0 },
     },
   };
@@ -54,9 +58,12 @@ test('a release that returns to the previous revision is a rollback', () => {
   ]);
 });
 
-test('only another primary is a failover, even after a time without one', () => {
-  assert.deepEqual(eventsOf({}, { primary: 'one' }, {}, { primary: 'one' }, {}, { primary: 'two' }), [
+test('only another primary is a failover, even after a time without one, and a later switchover is none', () => {
+  const after = ['two', 'one', 'two'].map((primary) => ({ primary, failedOverFrom: 'one' }));
+  assert.deepEqual(eventsOf({}, { primary: 'one' }, {}, { primary: 'one' }, {}, ...after), [
     '5 failover: the primary changed from one to two',
+    '6 switchover: the primary changed from two to one in a switchover',
+    '7 switchover: the primary changed from one to two in a switchover',
   ]);
 });
 
@@ -103,5 +110,27 @@ test('a failed migration appears once, and the hold of a restore is no failure',
   }
   assert.deepEqual(timeline.events(1), [
     { at: 1, kind: 'failed-migration', part: 'migrations', text: 'V2 failed' },
+  ]);
+});
+
+test('a server that goes down and a failover are told apart from a rolling restart and a switchover', () => {
+  const kindsOf = (...story: readonly (readonly MemberStatus[])[]): string[] => {
+    const timeline = new Timeline();
+    for (const members of story)
+      timeline.observe(1, {
+        status: { ...HEALTHY, database: { ...HEALTHY.database, members } },
+        revisions: {},
+      });
+    return timeline.events(1).map(({ kind, part }) => `${kind} ${part}`);
+  };
+  const down = { ...PRIMARY, role: 'replica', state: 'starting' };
+  const killed = { ...down, problem: 'ended by SIGKILL' };
+  const promoted = { ...REPLICA, role: 'primary' };
+  assert.deepEqual(kindsOf([PRIMARY, REPLICA], [killed, REPLICA], [killed, promoted]), [
+    'server-down db-0',
+    'failover database',
+  ]);
+  assert.deepEqual(kindsOf([{ ...PRIMARY, warnings: [AWAITS_RESTART] }, REPLICA], [down, promoted]), [
+    'switchover database',
   ]);
 });

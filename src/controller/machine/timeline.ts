@@ -4,10 +4,11 @@ import { sessionLosses } from '../../platform/history/session-losses.ts';
 import {
   crashes,
   failedMigrations,
-  failovers,
-  primaryOf,
+  primaryChanges,
   scalings,
+  serversDown,
   type Change,
+  type LastPrimary,
 } from '../../platform/history/status-changes.ts';
 import type { Status } from '../../platform/status.ts';
 
@@ -21,37 +22,43 @@ export interface Snapshot {
 }
 
 export class Timeline {
-  #events: TimelineEvent[] = [];
+  #events: readonly TimelineEvent[];
   #last: Snapshot | undefined;
-  #primary: string | undefined;
+  readonly #primary: LastPrimary = {};
   /** The number of applied migration files when it was last known. */
   #applied: number | undefined;
   /** The revision that each service had before its active one. */
   readonly #replaced = new Map<string, string>();
 
-  observe(at: number, snapshot: Snapshot): void {
+  /** @param events those that earlier controllers have recorded */
+  constructor(events: readonly TimelineEvent[] = []) {
+    this.#events = events;
+  }
+
+  /** @returns whether there are new events */
+  observe(at: number, snapshot: Snapshot): boolean {
     const { status } = snapshot;
     const last = this.#last ?? snapshot;
-    const primary = primaryOf(status.database);
     const changes = [
       ...this.#migrations(status),
       ...failedMigrations(this.#last?.status.migrations, status.migrations),
       ...this.#releases(last, snapshot),
       ...canarySteps(last.status, status),
       ...scalings(last.status.services, status.services),
-      ...failovers(this.#primary, primary),
+      ...serversDown(last.status.database, status.database),
+      ...primaryChanges(this.#primary, status.database),
       ...crashes(last.status.services, status.services),
       ...sessionLosses(last.status.services, status.services),
       ...replicatedLosses(last.status, status),
     ];
     this.#last = snapshot;
-    this.#primary = primary ?? this.#primary;
-    if (changes.length === 0) return;
+    if (changes.length === 0) return false;
     const events = [...this.events(at), ...changes.map((change) => ({ at, ...change }))];
     const oldest = new Set(
       events.filter(({ kind }) => kind === 'crash').slice(0, Math.max(0, events.length - MAX_EVENTS)),
     );
     this.#events = events.filter((event) => !oldest.has(event)).slice(-MAX_EVENTS);
+    return true;
   }
 
   events(now: number): TimelineEvent[] {

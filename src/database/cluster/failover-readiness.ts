@@ -9,6 +9,8 @@ export interface FailoverReadiness {
   readonly isSafe: boolean;
   /** The minimum duration of a failover from an unresponsive primary. Undefined if no server could take over. */
   readonly failoverSeconds?: number;
+  /** It is set if the primary has failed already, and is then the same as `sentence`. */
+  readonly outage?: string;
 }
 
 /** A failover counts as slow if it exceeds the configured timeout by more than this many seconds. */

@@ -1,9 +1,10 @@
 /** Derives the events of the timeline from two successive statuses, for both platforms. Pure. */
 import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../backup/messages.ts';
 import { firstLine } from '../../base/format.ts';
+import { AWAITS_RESTART } from '../../database/cluster/restart-order.ts';
 import { isHoldReason } from '../../database/migration-hold.ts';
 import type { TimelineEvent } from '../history.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../status.ts';
+import type { InstanceStatus, MemberStatus, ServiceStatus, Status } from '../status.ts';
 
 export type Change = Omit<TimelineEvent, 'at'>;
 
@@ -70,13 +71,59 @@ export function primaryOf(database: Status['database'] | undefined): string | un
   return database?.members?.find(({ role }) => role === 'primary')?.id;
 }
 
-/**
- * Reports a failover or a switchover, which a status does not tell apart.
- * @param before the last known primary, because there is none during a failover
- */
-export function failovers(before: string | undefined, now: string | undefined): Change[] {
-  if (before === undefined || now === undefined || before === now) return [];
-  return [{ kind: 'failover', part: 'database', text: `the primary changed from ${before} to ${now}` }];
+/** How the text of a switchover ends. */
+export const IN_A_SWITCHOVER = ' in a switchover';
+
+/** The last known primary, which is remembered because the status has none during a failover. */
+export interface LastPrimary {
+  id?: string | undefined;
+  /** What the status said then about an earlier failover, which it reports for some minutes. */
+  failedOverFrom?: string | undefined;
+}
+
+/** Reports a failover or a switchover, and updates `last`. */
+export function primaryChanges(last: LastPrimary, database: Status['database'] | undefined): Change[] {
+  const [before, now] = [{ ...last }, primaryOf(database)];
+  if (database === undefined || now === undefined) return [];
+  const { failedOverFrom } = database;
+  Object.assign(last, { id: now, failedOverFrom });
+  if (before.id === undefined || before.id === now) return [];
+  const text = `the primary changed from ${before.id} to ${now}`;
+  return (failedOverFrom === before.id && before.failedOverFrom !== before.id) ||
+    isBroken(before.id, database)
+    ? [{ kind: 'failover', part: 'database', text }]
+    : [{ kind: 'switchover', part: 'database', text: text + IN_A_SWITCHOVER }];
+}
+
+/** An election after an outage of all servers is not recorded as a failover, so the former primary's state counts too. */
+function isBroken(server: string, { members = [] }: Status['database']): boolean {
+  return members.some(
+    (one) => one.id === server && one.state !== 'ready' && one.problem !== undefined && !isPlanned(one, one),
+  );
+}
+
+function isPlanned({ warnings = [] }: MemberStatus, { problem = '' }: MemberStatus): boolean {
+  return warnings.includes(AWAITS_RESTART) || problem.includes(' is terminating');
+}
+
+/** Reports each database server that has stopped serving, unless it was its turn in a rolling restart or its pod was deleted. */
+export function serversDown(
+  before: Status['database'] | undefined,
+  now: Status['database'] | undefined,
+): Change[] {
+  return (now?.members ?? []).flatMap((member): Change[] => {
+    const { id, state, problem } = member;
+    const was = before?.members?.find((one) => one.id === id);
+    if (was?.state !== 'ready' || state === 'ready' || isPlanned(was, member)) return [];
+    const who = was.role === 'primary' ? 'the primary' : 'a replica';
+    return [
+      {
+        kind: 'server-down',
+        part: id,
+        text: `${who} went down${problem === undefined ? '' : `: ${firstLine(problem)}`}`,
+      },
+    ];
+  });
 }
 
 /** Returns the sessions that the instances of each service with handoff report, which no router knows. */

@@ -15,7 +15,12 @@ function status(wanted: number, incarnation: string, primary?: string): Partial<
   const members = primary === undefined ? [] : [{ id: primary, role: 'primary', state: 'ready' }];
   return {
     services: [{ name: 'web', stateful: false, wanted, ready: 1, instances }],
-    database: { topology: 'replication', state: 'ready', members },
+    database: {
+      topology: 'replication',
+      state: 'ready',
+      members,
+      ...(primary === 'two' && { failedOverFrom: 'one' }),
+    },
   };
 }
 
@@ -34,6 +39,18 @@ test('a scaling, a failover and a restarted container are stored as Events and r
       { at: 5, kind: 'failover', part: 'database', text: 'the primary changed from one to two' },
       { at: 5, kind: 'crash', part: 'web-0', text: 'crashed' },
     ],
+  );
+});
+
+test('a switchover comes back from its Event as one', () => {
+  const events = timelineEvents(status(1, 'a', 'one'), status(1, 'a', 'three'));
+  const read = timelineOf(
+    events.map(({ reason, note }) => stored(5, reason, note)),
+    5,
+  );
+  assert.deepEqual(
+    read.map(({ kind }) => kind),
+    ['switchover'],
   );
 });
 

@@ -4,18 +4,18 @@ import { HISTORY_SPAN, type RestoreEvent, type TimelineEvent } from '../../histo
 import {
   crashes,
   failedMigrations,
-  failovers,
+  IN_A_SWITCHOVER,
+  primaryChanges,
   primaryOf,
   scalings,
+  serversDown,
   type Change,
+  type LastPrimary,
 } from '../../history/status-changes.ts';
 import type { Status } from '../../status.ts';
 import type { AppEvent } from './events.ts';
 
-/** The last known primary of an App, which the controller remembers because the status has none during a failover. */
-export interface LastPrimary {
-  id?: string | undefined;
-}
+export type { LastPrimary };
 
 /** Returns the Events about changes that no step of the controller reports, and updates `last`. */
 export function timelineEvents(
@@ -26,11 +26,14 @@ export function timelineEvents(
   const [was, is] = [before.services ?? [], now.services ?? []];
   const as = (about: Omit<AppEvent, 'note'>, changes: readonly Change[]): AppEvent[] =>
     changes.map(({ part, text }) => ({ ...about, note: `${part}: ${text}` }));
-  const [previous, primary] = [primaryOf(before.database) ?? last.id, primaryOf(now.database)];
-  last.id = primary ?? previous;
-  const primaries = failovers(previous, primary);
+  last.id = primaryOf(before.database) ?? last.id;
+  const primaries = primaryChanges(last, now.database);
   return [
     ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, scalings(was, is)),
+    ...as(
+      { reason: 'ServerDown', action: 'Run', type: 'Warning' },
+      serversDown(before.database, now.database),
+    ),
     ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, primaries),
     ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, crashes(was, is)),
     ...as(
@@ -65,6 +68,7 @@ const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly
   ['RestoreFailed', { kind: 'failed-restore' }],
   ['InstancesChanged', { kind: 'scaling' }],
   ['PrimaryChanged', { kind: 'failover' }],
+  ['ServerDown', { kind: 'server-down' }],
   ['Crashed', { kind: 'crash' }],
   ['SessionsLost', { kind: 'session-loss' }],
 ]);
@@ -77,7 +81,8 @@ export function timelineOf(events: readonly StoredEvent[], now: number): Timelin
       if (known === undefined || !(at > now - HISTORY_SPAN)) return [];
       if (known.part !== undefined) return [{ at, kind: known.kind, part: known.part, text: note }];
       const [part = '', ...text] = note.split(': ');
-      return [{ at, kind: known.kind, part, text: text.join(': ') }];
+      const kind = known.kind === 'failover' && note.endsWith(IN_A_SWITCHOVER) ? 'switchover' : known.kind;
+      return [{ at, kind, part, text: text.join(': ') }];
     })
     .toSorted((one, other) => one.at - other.at);
 }
