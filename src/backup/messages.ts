@@ -11,13 +11,17 @@ export function restorableSentence(status: BackupStatus, now?: number): string {
   return `This is a replica site${progress === undefined ? '' : ` (${progress})`}. See: holdfast site status`;
 }
 
+/** Rounds the ends of the window inwards, so that they can be given to `restore`. */
+export function restorableTimes(from: number, until: number): readonly [number, number] {
+  const [first, last] = [Math.ceil(from / 1_000) * 1_000, Math.floor(until / 1_000) * 1_000];
+  return first <= last ? [first, last] : [from, until];
+}
+
 function windowSentence({ from, until, gap, progress, inexact }: BackupStatus, now?: number): string {
   if (from === undefined || until === undefined)
     return `Nothing can be restored yet${progress === undefined ? '' : `: ${progress}`}.`;
   const age = now === undefined ? '' : ` (${duration(Math.max(0, now - until))} ago)`;
-  // Both times are rounded inwards, so that they can be given to `restore`.
-  const [first, last] = [Math.ceil(from / 1_000) * 1_000, Math.floor(until / 1_000) * 1_000];
-  const [start, end] = first <= last ? [first, last] : [from, until];
+  const [start, end] = restorableTimes(from, until);
   return `You can restore to any time from ${timeText(start)} to ${timeText(end)}${age}.${gap === undefined ? '' : ` The archive has a gap ${gap}.`}${inexact === undefined ? '' : ` ${inexactSentence(inexact)}`}`;
 }
 

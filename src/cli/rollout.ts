@@ -1,12 +1,13 @@
 /** `holdfast rollout status`, `promote` and `abort`. */
 import { withTargetFlags } from '../base/advice.ts';
 import { EXIT_FAILED } from '../base/errors.ts';
-import { canariesOf, steerCanaries, type ServiceRollout } from '../client/canaries.ts';
+import { canariesOf, type ServiceRollout } from '../client/canaries.ts';
 import { connect } from '../client/connect.ts';
+import { canaryOperation } from '../client/operations.ts';
 import { targetFlags } from '../client/problems.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { slowerStatements } from './display/database-causes.ts';
 import { print, printJson } from './display/output.ts';
-import type { RolloutRequest } from '../scaling/rollout-request.ts';
 
 export interface PromoteOptions extends CommonOptions {
   readonly all?: boolean;
@@ -20,23 +21,23 @@ export async function rolloutStatus(
   options: CommonOptions,
   context: CommandContext,
 ): Promise<number> {
-  const canaries = await canariesOf(await connect(targetOf(options, context)), service);
+  const target = targetOf(options, context);
+  const canaries = await canariesOf(await connect(target), service);
   show(canaries, options, context);
+  for (const aborted of options.json === true ? [] : canaries.filter(isAborted))
+    for (const line of await slowerStatements(aborted.service, target)) print(context, line);
   return canaries.some(isAborted) ? EXIT_FAILED : 0;
 }
 
 /** @returns 1 if the controller has decided otherwise in the meantime */
 export async function steer(
-  action: RolloutRequest['action'],
+  action: Parameters<typeof canaryOperation>[0],
   service: string | undefined,
   options: CommonOptions,
   context: CommandContext,
 ): Promise<number> {
-  const canaries = await steerCanaries(
-    await connect(targetOf(options, context)),
-    { action, service },
-    context.interrupted,
-  );
+  const target = targetOf(options, context);
+  const canaries = await canaryOperation(action, service).run(await connect(target), target);
   show(canaries, options, context);
   return canaries.some(isAborted) === (action === 'abort') ? 0 : EXIT_FAILED;
 }

@@ -4,6 +4,8 @@
  */
 import type { AppStatus } from '../controller/control.ts';
 import type { AppClient, Target } from './app-client.ts';
+import type { ServiceRollout } from './canaries.ts';
+import type { Killed } from './database/activity.ts';
 import type { SwitchoverResult } from './database/switchover.ts';
 
 export interface Operation<Result = unknown> {
@@ -28,5 +30,40 @@ export function switchoverOperation(to?: string): Operation<SwitchoverResult> {
     command: `database switchover${to === undefined ? '' : ` --to ${to}`}`,
     run: async (client, target) =>
       (await import('./database/switchover.ts')).switchPrimary(client, to, target),
+  };
+}
+
+/** It resolves with the canaries once the controller has acted. Without a service it steers all of them. */
+export function canaryOperation(
+  action: 'promote' | 'promote-all' | 'abort',
+  service: string | undefined,
+): Operation<ServiceRollout[]> {
+  const words = [
+    'rollout',
+    action === 'abort' ? 'abort' : 'promote',
+    service,
+    action === 'promote-all' ? '--all' : undefined,
+  ];
+  return {
+    command: words.filter((word) => word !== undefined).join(' '),
+    run: async (client, { interrupted }) =>
+      (await import('./canaries.ts')).steerCanaries(client, { action, service }, interrupted),
+  };
+}
+
+/** It needs no client, because on a machine it works without the controller. */
+export function killOperation(id: string): {
+  readonly command: string;
+  run(client: unknown, target: Target): Promise<Killed>;
+} {
+  return {
+    command: `database kill ${id}`,
+    async run(_, target) {
+      const [{ killConnection }, { connectActivity }] = await Promise.all([
+        import('./database/activity.ts'),
+        import('./connect.ts'),
+      ]);
+      return killConnection(await connectActivity(target), id);
+    },
   };
 }

@@ -2,6 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { OperationError } from '../../base/errors.ts';
+import { slotOf } from '../../protocol/slot.ts';
 import { jsonLines, parse, readText, BodyTooLargeError } from './body.ts';
 import type { CarriedSession, ReplicationResponse, SessionImport } from '../messages.ts';
 import { now, type SlotHandoffRequest, type SessionInstance } from '../instance.ts';
@@ -116,6 +117,16 @@ function routesOf({ instance, formatVersion, upgrade, isIdle }: InstanceServerOp
         if (to !== instance.incarnation) return gone(to);
         const answer = keeper.takeCopy(body, now());
         return answer === undefined ? stale(keeper.epoch) : { status: 200, body: copyAnswer(answer) };
+      },
+    ],
+    [
+      'POST /find',
+      async (request) => {
+        const { key } = (parse(await readText(request)) ?? {}) as Record<string, unknown>;
+        if (typeof key !== 'string') throw new OperationError('key is needed');
+        const slot = slotOf(key);
+        if (keeper.access(slot, now()) !== 'open') return stale(keeper.epoch);
+        return { status: 200, body: { found: keeper.formatOf(slot, key) !== undefined } };
       },
     ],
     ['POST /pre-copy', importRoute((sessions) => keeper.takePreCopy(sessions, now()))],

@@ -13,6 +13,7 @@ import { HandoffCoordinator, type StoreTable } from '../../handoff/coordinator.t
 import { drainingMembers } from '../../handoff/draining-members.ts';
 import type { HandoffActivity, InstanceObservation } from '../../observation.ts';
 import { runQueueWaitMs } from '../processes/run-queue-wait.ts';
+import { findRequest, isFound } from '../../../protocol/find-session.ts';
 import { sessionToken } from './session-token.ts';
 import type { MachineRouter } from './machine-router.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
@@ -160,6 +161,15 @@ export class MachineSessions {
     const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
     const starved = identity === undefined ? 0 : runQueueWaitMs(identity.pid);
     return { id, runId, url, token: await this.#token(service), newest, starved };
+  }
+
+  async hasSession(service: string, instance: string, key: string): Promise<boolean | undefined> {
+    const record = this.#records().find(({ id }) => id === instance);
+    if (record === undefined) return undefined;
+    const { path, timeoutMs, ...request } = findRequest(key, await this.#token(service));
+    return fetch(`${addresses(record).url}${path}`, { ...request, signal: AbortSignal.timeout(timeoutMs) })
+      .then(async (response) => isFound(await response.text()))
+      .catch(() => undefined);
   }
 
   async #token(service: string): Promise<string> {
