@@ -43,7 +43,8 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
 }
 
 /** `kubectl get app -o wide` shows this message and no other. */
-function readyMessage({ redundancy = [], idle }: Status): string {
+function readyMessage({ redundancy = [], idle, maintenance }: Status): string {
+  if (maintenance !== undefined) return 'maintenance is on, so users get its page';
   if (idle !== undefined) return `${idle}, so no service runs`;
   return redundancy.length === 0
     ? 'everything is in the desired state'

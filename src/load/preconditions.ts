@@ -3,7 +3,7 @@ import type { App } from '../app/model.ts';
 import { UserError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
-import { describeProblems } from '../client/problems.ts';
+import { describeProblems, targetFlags } from '../client/problems.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { ScenarioChoice } from './scenario/find-scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
@@ -42,6 +42,10 @@ export async function readyStatus(client: AppClient, target: Target): Promise<Ap
     timeout: READY_TIMEOUT,
     signal: target.interrupted,
   });
+  if (status?.maintenance !== undefined)
+    throw new UserError(
+      `maintenance is on, so every request would get 503. To end it: holdfast maintenance off${targetFlags(target)}`,
+    );
   if (status !== undefined) return status;
   throw new UserError(
     last === undefined ? 'the application is still starting' : describeProblems(last, target),

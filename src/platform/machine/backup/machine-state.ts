@@ -67,5 +67,8 @@ async function namesBelow(folder: string): Promise<string[]> {
 /** Instance counts change with the load, and are not worth a backup. */
 async function activeSpec({ settings }: StateFolder): Promise<string | undefined> {
   const text = await readIfThere(settings);
-  return text && JSON.stringify({ ...(JSON.parse(text) as object), scale: {}, replica: undefined });
+  return (
+    text &&
+    JSON.stringify({ ...(JSON.parse(text) as object), scale: {}, replica: undefined, maintenance: undefined })
+  );
 }
