@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../app/parse.ts';
-import { explainKey, statefulServiceOf } from './explain.ts';
+import { appFromData, parseApp } from '../app/parse.ts';
+import { explainKey, routedKey, statefulServiceOf } from './explain.ts';
 import { slotOf } from '../protocol/slot.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
@@ -66,4 +66,11 @@ test('explain uses the named service, or the only stateful one', () => {
   assert.throws(() => statefulServiceOf(app, 'c'), /^UserError: c is stateless.* --service a \| b/);
   assert.throws(() => statefulServiceOf(app, 'nope'), /there is no service "nope".* --service a \| b/);
   assert.throws(() => statefulServiceOf(none, undefined), /no service of this application is stateful/);
+});
+
+test('a typed key loses its outer spaces only where HTTP drops them', () => {
+  const routed = (key: object): object =>
+    routedKey(appFromData({ name: 'a', services: { web: { run: 'x', stateful: { key } } } }), 'web', ' ann ');
+  assert.deepEqual(routed({ header: 'x-user' }), { key: 'ann', keySource: 'the header x-user' });
+  assert.deepEqual(routed({ query: 'u' }), { key: ' ann ', keySource: 'the query parameter u' });
 });

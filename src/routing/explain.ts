@@ -4,7 +4,7 @@
  */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
-import type { App } from '../app/model.ts';
+import type { App, UserKey } from '../app/model.ts';
 import { duration } from '../base/format.ts';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
@@ -14,6 +14,10 @@ import { whatIf, type WhatIf } from './what-if.ts';
 
 export interface Explanation {
   readonly key: string;
+  /** Where a request has the key, such as `the header x-user`. */
+  readonly keySource?: string;
+  /** Whether the user has a session now. It is absent if that could not be found out. */
+  readonly hasSession?: boolean;
   readonly slot: number;
   /** The epoch of the table that was consulted. */
   readonly epoch: number;
@@ -34,6 +38,8 @@ export interface Explanation {
 
 /** The inputs of an explanation other than the table. */
 export interface ExplainFacts {
+  readonly keySource?: string;
+  readonly hasSession?: boolean | undefined;
   /** The instance that the user's sticky session points to, if any. */
   readonly pin?: string | undefined;
   /** If that instance is draining, its remaining drain time in ms. */
@@ -64,6 +70,22 @@ export function statefulServiceOf({ services }: App, requested: string | undefin
   );
 }
 
+/** Returns a typed key as the router would see it. HTTP drops the spaces around the value of a header or a cookie. */
+export function routedKey(
+  { services }: App,
+  service: string,
+  typed: string,
+): { key: string; keySource: string } {
+  const source = services.find(({ name }) => name === service)?.stateful?.key;
+  const isTrimmed = source?.kind === 'header' || source?.kind === 'cookie';
+  return { key: isTrimmed ? typed.trim() : typed, keySource: source === undefined ? '' : sourceText(source) };
+}
+
+function sourceText(source: UserKey): string {
+  if (source.kind === 'path') return `segment ${source.segment} of the path`;
+  return `the ${source.kind === 'query' ? 'query parameter' : source.kind} ${source.name}`;
+}
+
 /** @throws UserError for an empty key or an impossible change */
 export function explainKey(table: OwnerTable, key: string, known: ExplainFacts = {}): Explanation {
   const { pin, history = [], changes = [], users = {} } = known;
@@ -73,6 +95,7 @@ export function explainKey(table: OwnerTable, key: string, known: ExplainFacts =
   const { epoch } = table;
   return {
     key,
+    ...defined({ keySource: known.keySource, hasSession: known.hasSession }),
     slot,
     epoch,
     owner,

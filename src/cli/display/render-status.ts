@@ -13,6 +13,7 @@ import { acknowledgedWarnings, withoutAcknowledged } from '../../controller/prob
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { COMPONENT_NAMES, componentsOf, type Component } from '../../platform/components.ts';
 import type { ContractStatus, InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+import { readyText } from '../../platform/ready-text.ts';
 import { jobId } from '../../app/jobs/job-id.ts';
 import type { JobResult, JobStatus } from '../../platform/job-status.ts';
 import { describeResult } from '../../platform/job-results.ts';
@@ -140,7 +141,7 @@ function renderService(service: ServiceStatus, now: number, paint: Paint): strin
   const state = service.ready >= service.wanted ? 'ready' : 'changing';
   const summary =
     service.held === undefined
-      ? `${paintState(state, paint)}  ${service.ready} of ${service.wanted} ready, ${kind}`
+      ? `${paintState(state, paint)}  ${readyText(service)}, ${kind}`
       : `${paint('yellow', 'held')}  because ${service.held}`;
   const width = Math.max(12, ...service.instances.map(({ id }) => id.length + 2));
   return [

@@ -137,7 +137,12 @@ function controlOf(
   end: RunningApplication['end'],
   stopping: AbortSignal,
 ): Omit<MachineControl, 'metrics' | 'serveMetrics'> {
-  const history = recordHistory(controller, new RuntimeSocket(routerSocket(setup.state)), stopping);
+  const history = recordHistory(
+    controller,
+    new RuntimeSocket(routerSocket(setup.state)),
+    stopping,
+    setup.state.logs,
+  );
   const { platform } = machine;
   const statusAfter = async (change: Promise<void>): Promise<Status | undefined> => {
     await change;

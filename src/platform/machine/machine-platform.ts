@@ -273,6 +273,10 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return this.#router.pinOf(service, key);
   }
 
+  hasSession(service: string, instance: string, key: string): Promise<boolean | undefined> {
+    return this.#sessions.hasSession(service, instance, key);
+  }
+
   async pinsOf(service: string): Promise<Readonly<Record<string, number>>> {
     return this.#router.pinsOf(service);
   }

@@ -116,6 +116,11 @@ function afterStart(facts: CanaryFacts, { smoke }: CanaryEvidence): Verdict {
   return { kind: 'advance', to: nextStep(facts), reason: 'it is ready' };
 }
 
+/** Returns how long a step is compared at least, in ms. */
+export function stepLength(share: number, hold: number): number {
+  return share === ALL_USERS ? Math.max(LAST_STEP_MS.least, Math.min(hold, LAST_STEP_MS.most)) : hold;
+}
+
 function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: CanaryEvidence): Verdict {
   const [{ share }, { hold, pauseAt }] = [facts.canary, facts.steps];
   const isLast = share === ALL_USERS;
@@ -125,7 +130,7 @@ function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: Cana
     if (downFor.stable >= DOWN_MS && !pauseAt.includes(share))
       return end('the old version has no ready instance');
   }
-  const length = isLast ? Math.max(LAST_STEP_MS.least, Math.min(hold, LAST_STEP_MS.most)) : hold;
+  const length = stepLength(share, hold);
   if (watchedFor < length) return wait(`the versions are compared for ${length / 1_000} s`);
   if (comparison.doubt === undefined) return afterHold(facts, comparison);
   return {

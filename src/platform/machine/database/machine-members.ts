@@ -14,6 +14,7 @@ import type { AgentState } from '../../../database/agent/agent-state.ts';
 import { MemberClient } from '../../../database/agent/member-client.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
+import { outageText } from '../../../database/cluster/outage.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import {
   awaitsChoice,
@@ -44,7 +45,7 @@ import {
   startedWith,
   type ResolvedMembers,
 } from './member-processes.ts';
-import { DATABASE, DATABASE_PROXY } from '../processes/process-record.ts';
+import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import { leaseFolder } from '../state/state-folder.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 
@@ -68,6 +69,7 @@ export class MachineMembers {
   readonly #states = new Map<string, MemberState>();
   /** When each process was last seen ready, or else first seen. */
   readonly #readyAt = new Map<string, number>();
+  readonly #haveServed = new Set<string>();
   #prepared: ResolvedMembers | undefined;
 
   constructor(deps: SupervisorDependencies, onChange: () => void, signal: AbortSignal) {
@@ -88,11 +90,11 @@ export class MachineMembers {
     const missing = [
       ...new Set([...(isProxyDue ? [DATABASE_PROXY] : []), ...(await this.#outdated(prepared, members))]),
     ];
-    // Without a primary, a replica's problem is the likely cause.
-    const problem = members.find((member) => member.problem !== undefined)?.problem;
     return {
       ...defined({ comparison: comparisonStatus(lease), failedOverFrom: failedOverFrom(lease, Date.now()) }),
-      ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
+      ...defined({
+        problem: members.some(({ role }) => role === 'primary') ? undefined : whyNoPrimary(lease, members),
+      }),
       ...databaseOf(members),
       ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),
       address: `${HOST}:${prepared.writePort}`,
@@ -289,7 +291,7 @@ export class MachineMembers {
     if (record === undefined || !isAgentRecord(record)) return { ...about, state: 'absent' };
     const watch = this.#watches.get(id) ?? this.#watch(id);
     const run = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
-    const { state, problem } = serverState(run, watch.state, Date.now());
+    const { state, problem } = this.#withRestart(serverState(run, watch.state, Date.now()), record);
     const { role, gtid, behind, warnings } = this.#states.get(id) ?? {};
     const pid = record.exitedAt === undefined ? record.identity?.pid : undefined;
     return {
@@ -298,6 +300,13 @@ export class MachineMembers {
       ...defined({ pid, problem, gtid, behind, warnings }),
       ...(role === 'primary' ? { role } : {}),
     };
+  }
+
+  /** An agent is restarted at once, so its exit would otherwise never be in a status. */
+  #withRestart(server: ServerState, { id, lastExit = 'exit code 0' }: ProcessRecord): ServerState {
+    if (server.state === 'ready') this.#haveServed.add(id);
+    const hasCrashed = server.state === 'starting' && this.#haveServed.has(id) && lastExit !== 'exit code 0';
+    return hasCrashed ? { problem: `it is restarting (its agent: ${lastExit})`, ...server } : server;
   }
 
   #watch(id: string): ServerWatch {
@@ -322,8 +331,14 @@ export class MachineMembers {
       return { state, ...defined({ problem: reported.problem }) };
     } catch {
       this.#states.delete(id);
-      return { state: 'unready' };
+      return this.#withoutResponse(id);
     }
+  }
+
+  /** An agent that has just been started does not listen yet. */
+  #withoutResponse(id: string): ServerState {
+    const isStarting = this.#watches.get(id)?.state.state === 'starting';
+    return { state: 'unready', ...(!isStarting && { problem: 'its agent does not respond' }) };
   }
 
   async #get<Result>(member: MemberSettings, path: string): Promise<Result> {
@@ -339,6 +354,15 @@ export class MachineMembers {
     table.signalLeader(id, 'SIGTERM');
     await table.untilEnded(id, SHUTDOWN_TIMEOUT, hurry);
   }
+}
+
+/** Where the lease tells nothing, a replica's problem is the likely cause. */
+function whyNoPrimary(lease: DatabaseLease, members: readonly DatabaseMember[]): string | undefined {
+  return (
+    lease.blocked ??
+    outageText(lease, members) ??
+    members.find(({ problem }) => problem !== undefined)?.problem
+  );
 }
 
 function isFirstPrimary({ primary, state }: DatabaseLease): boolean {
