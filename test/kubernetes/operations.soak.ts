@@ -22,7 +22,7 @@ function fileOf(s3: S3Server): string {
       mailer: {
         ...worker,
         instances: { min: 1, max: 2, cpu: '80%' },
-        resources: { requests: { cpu: '50m' } },
+        resources: { cpu: '50m' },
       },
     },
     jobs: { report: { service: 'web', command: 'true', schedule: '@yearly' } },
@@ -96,7 +96,8 @@ describe('notifications and maintenance on a cluster', () => {
     assert.match((await must('status')).stdout, /maintenance is on[^]*mailer +held/);
     await must('maintenance', 'off');
     assert.equal((await fetch(`${url}/ready`)).status, 200);
-    await app.readyPod('mailer');
+    await app.until('the worker runs', WITHIN, () => app.readyPod('mailer').then(Boolean, () => false));
+    await app.ready();
 
     const { metadata } = await app.readyPod('web');
     await folder.write('dump.sql', 'CREATE TABLE item (id INT PRIMARY KEY);\n');
