@@ -13,6 +13,7 @@ export type ProxyPorts = Readonly<Record<Role, number>>;
 export interface ProxyTarget {
   /** `database.primaryWait`, in ms. */
   readonly primaryWait: number;
+  readonly queryStatistics?: false;
   readonly servers:
     | { readonly port: number }
     /** `former` are the ports of the HAProxy in front of these agents' servers. */
