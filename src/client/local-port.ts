@@ -6,10 +6,6 @@ import { messageOf, UserError } from '../base/errors.ts';
 /** Connects a client with its server, and resolves when either side has closed. */
 export type Relay = (socket: Socket, closed: AbortSignal) => Promise<void>;
 
-export interface Relaying {
-  relay(request: { readonly read?: boolean }): Promise<Relay>;
-}
-
 /**
  * Accepts connections, and closes each once `serve` has finished with it.
  * @param port the default is any free one

@@ -4,7 +4,7 @@ import { pollUntil } from '../../base/poll.ts';
 import { probeDatabase } from '../../database/probe.ts';
 import type { Target, UrlRequest } from '../app-client.ts';
 import { connect } from '../connect.ts';
-import { listen, type Relaying } from '../local-port.ts';
+import { listen } from '../local-port.ts';
 import { targetFlags } from '../problems.ts';
 
 export interface TunnelRequest extends UrlRequest {
@@ -25,7 +25,7 @@ const PROBE_TIMEOUT = 10_000;
 export async function openTunnel(target: Target, request: TunnelRequest): Promise<Tunnel> {
   const database = await (await connect(target)).database();
   const url = new URL(await database.url(request));
-  const relay = await (database as typeof database & Relaying).relay(request);
+  const relay = await database.relay(request);
   const local = await listen(
     (socket, closed) =>
       relay(socket, closed).catch((error: unknown) => {

@@ -13,7 +13,6 @@ import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernete
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { userOfLogin } from '../database/login.ts';
-import type { Relaying } from '../local-port.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
@@ -21,7 +20,7 @@ import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
 import { runsAlone } from './runs-alone.ts';
 
-export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient & Relaying {
+export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient {
   const { client, ref } = app;
   const { namespace } = ref;
   return {

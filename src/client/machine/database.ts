@@ -21,14 +21,13 @@ import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { directAccess } from '../database/direct-access.ts';
 import { userOfLogin } from '../database/login.ts';
 import type { SqlAccess } from '../database/sql-access.ts';
-import type { Relaying } from '../local-port.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
 export function machineDatabase(
   { state }: AppFolder,
   target: Target,
   rerunMigrations: () => Promise<void>,
-): DatabaseClient & Relaying {
+): DatabaseClient {
   return {
     mayLackReasons: false,
     withDetails: (database) => Promise.resolve(database),
