@@ -22,9 +22,11 @@ export async function doctor(options: DoctorOptions, context: CommandContext): P
 
 async function production(options: CommonOptions, context: CommandContext): Promise<number> {
   const { productionReport } = await import('../client/production/production-findings.ts');
-  const { findings, add } = await productionReport(targetOf(options, context));
+  const target = targetOf(options, context);
+  const { findings, add } = await productionReport(target);
+  const file = ['holdfast.yaml', ...(target.values ?? [])].join(' or ');
   const intro =
-    add.length === 0 ? [] : ['', 'Add these lines to holdfast.yaml. They replace any with the same key.'];
+    add.length === 0 ? [] : ['', `Add these lines to ${file}. They replace any with the same key.`];
   const checks = findings.map((finding) => renderFinding(finding, painter(context.stdout)));
   if (options.json === true) printJson(context, { findings, add });
   else print(context, [...checks, ...intro, ...add.map(renderLines)].join('\n'));

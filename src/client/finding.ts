@@ -31,7 +31,8 @@ export function backupFindings({ name, database, backup }: App): Finding[] {
 
 /** @param isExported undefined if there is no key yet */
 export function keyFindings({ name, backup }: App, isExported: boolean | undefined, flags = ''): Finding[] {
-  if (isExported !== false || backup?.encrypt.length !== 0) return [];
+  if (isExported === undefined || backup?.encrypt.length !== 0) return [];
+  if (isExported) return [{ check: 'backup key', ok: true, found: 'exported' }];
   return [
     { check: 'backup key', ok: true, warning: true, found: UNSAVED_KEY, remedy: saveKeyAdvice(name, flags) },
   ];

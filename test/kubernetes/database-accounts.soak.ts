@@ -1,10 +1,13 @@
 /** Declared accounts, the slow query log and growing volumes on a cloud's disks. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';
+import { parse } from 'yaml';
+import { toYaml } from '../../src/base/yaml-output.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { AppFolder } from '../support/app-folder.ts';
-import { tunnel, type TestTunnel } from '../support/declared-accounts.ts';
+import { clientOutput, tunnel, type TestTunnel } from '../support/declared-accounts.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 
@@ -53,6 +56,32 @@ describe('the accounts and the volumes of a database on a cluster', () => {
     assert.equal(await support.sql('INSERT INTO written VALUES (7)'), '');
     assert.equal(await analyst.sql('SELECT id FROM written'), '7');
     assert.match(await analyst.sql('DELETE FROM written'), /ERROR 1142/);
+  });
+
+  it("opens a tunnel with only the manual's role, which reveals no password", async () => {
+    const page = await readFile(new URL('../../docs/guides/database-accounts.md', import.meta.url), 'utf8');
+    const role = (/```yaml\n(apiVersion: rbac[^`]*)/.exec(page)?.[1] ?? '').replaceAll('shop-', 'ledger-');
+    await holdfast.cluster.kubectl([...flags.slice(2), 'apply', '-f', '-'], role);
+    await kubectl('create', 'serviceaccount', 'analyst');
+    await kubectl(
+      'create',
+      'rolebinding',
+      'analyst',
+      '--role=database-tunnel',
+      `--serviceaccount=${app.namespace}:analyst`,
+    );
+    const config = parse(await kubectl('config', 'view', '--flatten', '--minify')) as {
+      users: { name: string }[];
+    };
+    const user = { token: (await kubectl('create', 'token', 'analyst')).trim() };
+    const files = {
+      kubeconfig: toYaml({ ...config, users: config.users.map(({ name }) => ({ name, user })) }),
+    };
+    await using own = await AppFolder.create('name: ledger\n', { files, env: { KUBECONFIG: 'kubeconfig' } });
+    await using plain = await tunnel(own, ...flags);
+    const url = Object.assign(new URL(analyst.url), { port: new URL(plain.url).port });
+    assert.equal(await clientOutput(url.href, 'SELECT id FROM written'), '7');
+    assert.notEqual((await own.run(['database', 'url', '--login', 'analyst', ...flags])).code, 0);
   });
 
   it('aborts a statement at the time limit, and logs it', async () => {

@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream';
 import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { MemberStatus } from '../../platform/status.ts';
 import type { Target, UrlRequest } from '../app-client.ts';
 import type { Relay } from '../local-port.ts';
 import { targetFlags } from '../problems.ts';
@@ -13,7 +14,6 @@ import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { statusOfApp } from './app-status.ts';
 import type { ClusterApp } from './connection.ts';
-import { runsAlone } from './runs-alone.ts';
 import { requirePortForward } from './router-access.ts';
 
 /** How long a connection waits for a primary, in ms. */
@@ -26,11 +26,11 @@ export async function clusterRelay(
   { read = false }: UrlRequest,
 ): Promise<Relay> {
   const pod = (name: string): { namespace: string; name: string } => ({ namespace: ref.namespace, name });
-  const findServer = async (): Promise<string | undefined> => {
+  const findServer = async (): Promise<MemberStatus | undefined> => {
     const { members = [] } = statusOfApp(await readApp(client, ref)).database;
     const ready = members.filter(({ state }) => state === 'ready');
     const replica = read ? ready.find(({ role }) => role === 'replica') : undefined;
-    return (replica ?? ready.find(({ role }) => role === 'primary'))?.id;
+    return replica ?? ready.find(({ role }) => role === 'primary');
   };
   // An empty connection reveals a missing permission now, instead of when the first client connects.
   await client
@@ -42,8 +42,8 @@ export async function clusterRelay(
       throw new OperationError(
         `the database has no primary. See: holdfast database status${targetFlags(target)}`,
       );
-    const port = (await runsAlone(client, ref)) ? PORTS.database : PORTS.member;
-    const problem = await client.forward({ pod: pod(server), port }, socket);
+    const port = Number(server.address?.split(':').at(-1));
+    const problem = await client.forward({ pod: pod(server.id), port }, socket);
     if (problem !== undefined) throw new OperationError(problem);
   };
 }

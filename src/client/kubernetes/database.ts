@@ -6,11 +6,13 @@ import { valueAt } from '../../base/raw-value.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
+import { unlessForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Pod, Secret, StatefulSet } from '../../platform/kubernetes/observe/kinds.ts';
+import { areMembers, isSingleServer } from '../../platform/kubernetes/observe/observe-members.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { userOfLogin } from '../database/login.ts';
 import { withAgentReports } from './agent-reports.ts';
@@ -18,7 +20,6 @@ import { changeApp, readApp, type AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
-import { runsAlone } from './runs-alone.ts';
 
 export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient {
   const { client, ref } = app;
@@ -71,6 +72,20 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   if (typeof password !== 'string')
     throw new UserError(`the Secret ${accountsSecret(app)} has no password for ${user} yet`);
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
+}
+
+/**
+ * A single server has only one port, also while its change to several is held back. A role that may not read the StatefulSet
+ * gets the port of the desired topology.
+ */
+async function runsAlone(client: KubeClient, { namespace, name }: AppRef): Promise<boolean> {
+  const set = await client
+    .get<StatefulSet>(RESOURCE_TYPES.StatefulSet, { namespace, name: namesOf(name).database })
+    .catch(unlessForbidden);
+  const first = await client
+    .get<Pod>(RESOURCE_TYPES.Pod, { namespace, name: `${namesOf(name).database}-0` })
+    .catch(unlessForbidden);
+  return (set !== undefined && !areMembers(set)) || isSingleServer(first);
 }
 
 /** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */

@@ -209,7 +209,7 @@ function terminatesTls({ tls: own, ingress = {} }: Router, isCluster: boolean): 
     : undefined;
 }
 
-function tls({ name, router }: App, { isCluster }: Installation): ChecklistItem {
+function tls({ name, router }: App, { isCluster, flags }: Installation): ChecklistItem {
   const { ingress, gateway, trustedProxies } = router;
   const where = terminatesTls(router, isCluster);
   if (where !== undefined) return has('TLS', where);
@@ -218,9 +218,10 @@ function tls({ name, router }: App, { isCluster }: Installation): ChecklistItem 
   const secret = `${name}-tls`;
   const path =
     isCluster && ingress !== undefined ? ['router', 'ingress', 'tls'] : ['router', 'tls', 'secret'];
-  const store = isCluster
-    ? `put the certificate into the Secret ${secret}, as tls.crt and tls.key`
-    : `store the certificate: holdfast secret set ${secret} tls.crt < CERTIFICATE; holdfast secret set ${secret} tls.key < KEY`;
+  const commands = ['tls.crt', 'tls.key'].map(
+    (key) => `holdfast secret set ${secret} ${key}${flags} < ${key}`,
+  );
+  const store = `store the certificate: ${commands.join('; ')}`;
   return lacks('TLS', 'none, so passwords and cookies travel in clear text', [[path, secret]], store);
 }
 

@@ -9,6 +9,8 @@ import { targetFlags } from '../problems.ts';
 import { productionChecklist, type ChecklistItem } from './checklist.ts';
 import { fileLines, type FileLines } from './file-lines.ts';
 
+const KEY = 'backup key';
+
 export interface ProductionReport {
   readonly findings: readonly Finding[];
   /** What the file lacks, for all findings together. */
@@ -32,9 +34,14 @@ export async function productionReport(target: Target): Promise<ProductionReport
   // The checklist says more about the backup. A key that exists only in the installation is lost with it.
   const usual = (await diagnose(target))
     .filter(({ check }) => check !== 'backup')
-    .map((one) => (one.check === 'backup key' ? { ...one, ok: false, warning: false } : one));
+    .map((one) => (one.check === KEY && one.warning === true ? { ...one, ok: false, warning: false } : one));
+  const isKeyUnknown = app.backup?.encrypt.length === 0 && usual.every(({ check }) => check !== KEY);
+  const found = 'not checked, because it does not exist yet or you may not read it';
+  const key = isKeyUnknown
+    ? [{ check: KEY, ok: true, warning: true, found, remedy: 'check again once the application runs' }]
+    : [];
   return {
-    findings: [...usual, ...items.map(withoutSettings)],
+    findings: [...usual, ...key, ...items.map(withoutSettings)],
     add: fileLines(
       items.flatMap(({ settings = [] }) => settings),
       data,
