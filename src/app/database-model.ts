@@ -17,6 +17,8 @@ export interface ManagedDatabase {
   readonly failoverTimeout?: number;
   /** How long a statement waits for a primary, in ms, if the file sets it. */
   readonly primaryWait?: number;
+  /** Set if the SQL proxy records no statements. */
+  readonly queryStatistics?: false;
   /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
   readonly verify?: string;
   /** The untested MariaDB series to which the data may be converted, such as `12.3`. */

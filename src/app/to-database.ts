@@ -28,6 +28,7 @@ export function toDatabase(database: NonNullable<AppFile['database']>, file: App
       accounts: toAccounts(database),
       failoverTimeout,
       primaryWait: server.primaryWait,
+      queryStatistics: onlyFalse(server.queryStatistics),
       verify: server.verify,
       upgradeTo: server.upgradeTo,
       zones: server.zones,
@@ -39,6 +40,11 @@ export function toDatabase(database: NonNullable<AppFile['database']>, file: App
       placement: toPlacement({ ...file, serviceAccount: undefined }, database),
     }),
   };
+}
+
+/** Writing the default must not be a change. */
+function onlyFalse(value: boolean | undefined): false | undefined {
+  return value === false ? false : undefined;
 }
 
 function toAccounts({ accounts = {} }: NonNullable<AppFile['database']>): DeclaredAccount[] | undefined {

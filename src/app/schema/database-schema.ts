@@ -85,6 +85,12 @@ export const database = group('topology and more', {
   primaryWait: durationWithin('1s', '1h', '30s')
     .optional()
     .describe('How long a statement waits in the SQL proxy while there is no primary, by default 30s.'),
+  queryStatistics: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe(
+      'Whether the SQL proxy counts and explains statements for `holdfast database queries`; by default it does.',
+    ),
   verify: cronScheduleOrNever('a cron schedule in UTC such as "0 3 * * 0", or never')
     .optional()
     .describe(

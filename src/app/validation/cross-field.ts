@@ -250,6 +250,7 @@ const MANAGED_SERVER_KEYS = [
   ...SEVERAL_SERVER_KEYS,
   'writers',
   'primaryWait',
+  'queryStatistics',
   'name',
   'memory',
   'settings',

@@ -201,7 +201,7 @@ async function severalServers(
 
 async function sqlProxyOf(
   { app, ...kept }: Pick<ResolveDatabaseInput, 'app' | 'ports' | 'table'>,
-  { name, primaryWait = PRIMARY_WAIT }: ManagedDatabase,
+  { name, primaryWait = PRIMARY_WAIT, queryStatistics }: ManagedDatabase,
   servers: ProxyTarget['servers'],
 ): Promise<ResolvedSqlProxy> {
   const ports = {
@@ -210,7 +210,7 @@ async function sqlProxyOf(
     primary: await portOf(SQL_PROXY, 'primaryPort', kept),
   };
   const isUsed = app.services.some((service) => hasSqlProxy(app, service));
-  return { isUsed, database: name, ports, target: { primaryWait, servers } };
+  return { isUsed, database: name, ports, target: { primaryWait, servers, ...defined({ queryStatistics }) } };
 }
 
 async function accountsOf(
