@@ -42,10 +42,11 @@ const MOVES_SHOWN = 5;
 export function renderExplanation(found: Explanation, now: number, paint: Paint): string {
   const { whatIf } = found;
   return [
-    `${paint('bold', printable(found.key))} is served by ${paint('bold', found.servedBy ?? 'nobody: 503 until an owner is there')}`,
+    `${paint('bold', printable(found.key))} ${found.hasSession === false ? 'has no session, and would be' : 'is'} served by ${paint('bold', found.servedBy ?? 'nobody: 503 until an owner is there')}`,
     `  slot     ${found.slot}`,
     `  owner    ${found.owner ?? 'nobody'}, epoch ${found.epoch}`,
     found.second === undefined ? `  pinned   ${found.pinned ? 'yes' : 'no'}` : `  second   ${found.second}`,
+    ...(found.keySource === undefined ? [] : [`  key      ${found.keySource}`]),
     `  ${found.reason}`,
     ...found.moves
       .filter(({ lost }, age) => lost === true || age < MOVES_SHOWN)

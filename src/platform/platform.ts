@@ -72,6 +72,8 @@ export interface Platform<P extends ResolvedApp = ResolvedApp> {
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the id of the instance that this user's sticky session points to, if there is one. */
   pinOf(service: string, key: string): Promise<string | undefined>;
+  /** Asks an instance with handoff whether it has a user's session. Returns undefined if it does not tell. */
+  hasSession(service: string, instance: string, key: string): Promise<boolean | undefined>;
   /** Returns the number of sticky sessions on each instance of a service. */
   pinsOf(service: string): Promise<Readonly<Record<string, number>>>;
   /** Returns the changes to a service's owner table, newest first. */

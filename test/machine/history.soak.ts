@@ -45,7 +45,7 @@ test('the history has traffic, sessions, and each change once, and the router lo
   await app.must('scale', 'web=2');
   await eventually('a standby is there', async () => (await app.run(['database', 'status'])).code === 0);
   await app.must('database', 'switchover');
-  await eventually('the switchover appears', async () => (await kinds()).includes('failover'));
+  await eventually('the switchover appears', async () => (await kinds()).includes('switchover'));
   killNow(app.pids()['web-1'] ?? assert.fail('web-1 is not running'));
   await eventually('the crash appears', async () => (await kinds()).includes('crash'));
   await app.edit('hello', 'hi');
@@ -56,8 +56,14 @@ test('the history has traffic, sessions, and each change once, and the router lo
   const { events, notes } = await client.history();
   assert.deepEqual(
     events.slice(first).map(({ kind, part }) => `${kind} ${part}`),
-    ['scaling web', 'failover database', 'crash web-1', 'session-loss web', 'release web', 'rollback web'],
+    ['scaling web', 'switchover database', 'crash web-1', 'session-loss web', 'release web', 'rollback web'],
     JSON.stringify(events),
   );
   assert.deepEqual(notes, []);
+
+  killNow(app.controllerPid() ?? assert.fail('there is no controller'));
+  await app.must('up', '--detach');
+  const later = (await client.history()).events;
+  assert.deepEqual(later.slice(0, events.length), events, 'the next controller has the events');
+  assert.equal(later[events.length]?.kind, 'start');
 });

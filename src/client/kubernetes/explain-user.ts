@@ -4,6 +4,7 @@ import {
   explainKey,
   remainingDrainTime,
   requireTable,
+  routedKey,
   statefulServiceOf,
   type Explanation,
   type ExplainedInstance,
@@ -15,8 +16,12 @@ import { parseHistoryText } from '../../routing/table-history.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isForbidden, parseObject } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
+import { forwardedFetch } from '../../kube/pod-http.ts';
+import { slotOf } from '../../protocol/slot.ts';
+import { findRequest, isFound } from '../../protocol/find-session.ts';
+import { ownerOfSlot } from '../../routing/owner-table.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { ConfigMap, Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
 import { reachRouters } from './router-requests.ts';
 
@@ -26,7 +31,7 @@ export async function explainUser(
   ref: AppRef,
   app: App,
   {
-    key,
+    key: typed,
     service,
     changes,
     instances = [],
@@ -37,7 +42,9 @@ export async function explainUser(
   const data = (await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, owners))?.data;
   const text = data?.[TABLE_KEY];
   const table = requireTable(name, text === undefined ? undefined : decodeStoredText(text));
-  const published = { history: parseHistoryText(data?.[HISTORY_KEY]), changes };
+  const { key, keySource } = routedKey(app, name, typed);
+  const published = { history: parseHistoryText(data?.[HISTORY_KEY]), changes, keySource };
+  const hasHandoff = app.services.some((one) => one.name === name && one.stateful?.handoff === true);
   try {
     const routers = await readyRouters(client, ref);
     const pin = await routers.pinOf(name, key);
@@ -45,6 +52,9 @@ export async function explainUser(
     return explainKey(table, key, {
       ...published,
       pin,
+      hasSession: hasHandoff
+        ? await askOwner(client, ref, { service: name, owner: ownerOfSlot(table, slotOf(key)), key })
+        : pin !== undefined,
       leavesIn: remainingDrainTime(pin, instances, Date.now()),
       users,
     });
@@ -54,6 +64,31 @@ export async function explainUser(
     const unknown =
       'a sticky session may keep the user elsewhere, but you lack the permission to query the routers';
     return { ...known, reason: `${known.reason}; ${unknown} (${error.message})` };
+  }
+}
+
+/** Returns undefined if the caller may not read the token or forward a port, or if the instance does not tell. */
+async function askOwner(
+  client: KubeClient,
+  { namespace, name }: AppRef,
+  {
+    service,
+    owner,
+    key,
+  }: { readonly service: string; readonly owner: string | undefined; readonly key: string },
+): Promise<boolean | undefined> {
+  if (owner === undefined) return undefined;
+  try {
+    const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, {
+      namespace,
+      name: namesOf(name).sessions,
+    });
+    const token = Buffer.from(secret?.data?.[service] ?? '', 'base64').toString();
+    const pod = { namespace, name: owner };
+    const response = await forwardedFetch(client, { pod, port: PORTS.sessions }, findRequest(key, token));
+    return response && isFound(await response.text());
+  } catch {
+    return undefined;
   }
 }
 

@@ -6,11 +6,14 @@ import {
   explainKey,
   remainingDrainTime,
   requireTable,
+  routedKey,
   statefulServiceOf,
   type Explanation,
   type ExplainRequest,
 } from '../../routing/explain.ts';
 import { isReplicated } from '../../routing/handoff/replicated-table.ts';
+import { ownerOfSlot } from '../../routing/owner-table.ts';
+import { slotOf } from '../../protocol/slot.ts';
 
 export interface ExplainInput<P extends ResolvedApp> {
   readonly app: App;
@@ -20,16 +23,20 @@ export interface ExplainInput<P extends ResolvedApp> {
 
 /** @throws UserError for a stateless service, or one that has no owner table yet */
 export async function explainOnMachine<P extends ResolvedApp>(
-  { service, key, changes }: ExplainRequest,
+  { service, key: typed, changes }: ExplainRequest,
   { app, platform, observed }: ExplainInput<P>,
 ): Promise<Explanation> {
   const name = statefulServiceOf(app, service);
   const table = requireTable(name, platform.tables()[name]);
+  const { key, keySource } = routedKey(app, name, typed);
   const pin = await platform.pinOf(name, key);
+  const owner = ownerOfSlot(table, slotOf(key)) ?? '';
   const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>
     isReplicated(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
   return explainKey(table, key, {
     pin,
+    keySource,
+    hasSession: isReplicated(table) ? await platform.hasSession(name, owner, key) : pin !== undefined,
     leavesIn: remainingDrainTime(pin, observed?.instances ?? [], Date.now()),
     history: platform.history(name),
     changes,

@@ -24,9 +24,9 @@ export function recordHistory<P extends ResolvedApp>(
   controller: Controller<P>,
   router: RuntimeSocket,
   signal: AbortSignal,
-  folder?: string,
+  folder: string,
 ): () => History {
-  const { timeline, save } = openTimeline(folder && join(folder, 'timeline.json'));
+  const { timeline, save } = openTimeline(join(folder, 'timeline.json'));
   let due: NodeJS.Immediate | undefined;
   const observe = (): void => {
     due = undefined;
@@ -55,15 +55,14 @@ export function recordHistory<P extends ResolvedApp>(
 }
 
 /** A file that cannot be read or written costs only the events of earlier controllers. */
-function openTimeline(path: string | undefined): { readonly timeline: Timeline; readonly save: () => void } {
-  const found = orUndefined((): unknown => JSON.parse(readFileSync(path ?? '', 'utf8')));
+function openTimeline(path: string): { readonly timeline: Timeline; readonly save: () => void } {
+  const found = orUndefined((): unknown => JSON.parse(readFileSync(path, 'utf8')));
   const earlier = Array.isArray(found) ? (found as TimelineEvent[]) : [];
   const text = 'it started, and nothing was recorded while it did not run';
   const timeline = new Timeline([...earlier, { at: Date.now(), kind: 'start', part: 'controller', text }]);
   let writing = Promise.resolve();
   const save = (): void => {
-    if (path !== undefined)
-      writing = writing.then(() => writeJson(path, timeline.events(Date.now()))).catch(() => undefined);
+    writing = writing.then(() => writeJson(path, timeline.events(Date.now()))).catch(() => undefined);
   };
   return { timeline, save };
 }
