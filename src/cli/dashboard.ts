@@ -1,6 +1,6 @@
 /** `holdfast dashboard` serves a live page about the application until Ctrl-C. */
 import { once } from 'node:events';
-import { connect } from '../client/connect.ts';
+import { connect, connectActivity } from '../client/connect.ts';
 import { serveDashboard } from '../dashboard/server.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -22,13 +22,14 @@ export async function dashboard(options: DashboardOptions, context: CommandConte
     client,
     target,
     connect,
+    connectActivity,
     allowsActions,
     port: options.port,
     onNextLink: (link) => target.notify(`The link was used. For another browser: ${link}`),
   });
   if (options.json === true) printJson(context, { url: served.link });
   else print(context, served.link);
-  const mode = allowsActions ? 'can scale, restart and switch over' : 'is read-only without --actions';
+  const mode = allowsActions ? 'can change the application' : 'is read-only without --actions';
   target.notify(`The link works once. The dashboard ${mode}. Ctrl-C stops it.`);
   if (!context.interrupted.aborted) await once(context.interrupted, 'abort');
   return 0;

@@ -1,32 +1,42 @@
 /** Reads and changes an application for the page, through the same `AppClient` as the commands. */
 import type { App } from '../app/model.ts';
 import { hasSeveralServers } from '../app/several-servers.ts';
+import { withTargetFlags } from '../base/advice.ts';
 import { messageOf, UserError } from '../base/errors.ts';
 import { shellWord } from '../base/shell-command.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
+import { queriesOf, topOf, type ActivityAccess, type Top } from '../client/database/activity.ts';
 import { failoverOf, readLease } from '../client/database/health.ts';
 import { withAlignedPositions } from '../client/database/members.ts';
 import { planSwitchover } from '../client/database/switchover.ts';
+import { WITH_CONTROLLER } from '../client/log-order.ts';
 import { targetFlags } from '../client/problems.ts';
 import { problemsOf } from '../controller/problems/find-problems.ts';
 import { highestPercentiles, type History, type ServiceTraffic } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation } from '../routing/explain.ts';
-import { LogFeeds } from './log-feeds.ts';
-import { type Proposal, proposeChange, proposeSwitchover } from './preview.ts';
+import { LogFeeds, numbered } from './log-feeds.ts';
+import { matchesSearch, SHOWN_LINES } from './log-search.ts';
+import { type Proposal, proposeChange, proposeKill, proposeSwitchover } from './preview.ts';
+import { queriesView } from './queries.ts';
 import { SharedPoll } from './shared-poll.ts';
-import type { Action, Preview, Series, Snapshot, Traffic } from './view.ts';
+import { detailsOf, withFlags } from './snapshot-details.ts';
+import type { Action, LogSearch, NumberedLine, Preview, Queries, Series, Snapshot, Traffic } from './view.ts';
 
 /** The least time between two reads, in ms. */
-const REST = { status: 900, history: 4_000, definition: 5_000 };
+const REST = { status: 900, history: 4_000, definition: 5_000, queries: 4_000, top: 1_500 };
 /** How many existing lines of each log to start with. */
 const FIRST_LINES = 100;
+/** How many lines of each log a search for older lines covers. */
+const SEARCHED_LINES = 10_000;
+const RANKED_STATEMENTS = 100;
 
 export interface ApplicationOptions {
   readonly client: AppClient;
   readonly target: Target;
   /** Following logs ends only with its client's target, so each reader needs a client of its own. */
   readonly connect: (target: Target) => Promise<AppClient>;
+  readonly connectActivity: (target: Target) => Promise<ActivityAccess>;
   readonly allowsActions: boolean;
 }
 
@@ -36,20 +46,47 @@ export class Application {
   readonly #snapshot = new SharedPoll(() => this.#readSnapshot(), REST.status);
   readonly #history: SharedPoll<History>;
   readonly #definition: SharedPoll<App>;
+  readonly #queries: SharedPoll<Queries>;
+  readonly #top: SharedPoll<Top>;
 
   constructor(options: ApplicationOptions) {
-    const { client, target, connect } = options;
+    const { client, target, connect, connectActivity } = options;
     this.#options = options;
     this.#history = new SharedPoll(() => client.history(), REST.history);
     this.#definition = new SharedPoll(() => client.definition(), REST.definition);
+    this.#top = new SharedPoll(async () => topOf(await connectActivity(target)), REST.top);
+    this.#queries = new SharedPoll(
+      async () => queriesView(await queriesOf(await connectActivity(target), { limit: RANKED_STATEMENTS })),
+      REST.queries,
+    );
     this.logs = new LogFeeds(async (about, onLine, signal) => {
       const reader = await connect({ ...target, interrupted: AbortSignal.any([signal, target.interrupted]) });
-      await reader.logs({ about, lines: FIRST_LINES, follow: true }, onLine);
+      await reader.logs({ about: about ?? WITH_CONTROLLER, lines: FIRST_LINES, follow: true }, onLine);
     });
   }
 
-  snapshot(): Promise<Snapshot> {
-    return this.#snapshot.get();
+  async snapshot(): Promise<Snapshot> {
+    const snapshot = await this.#snapshot.get();
+    return { ...snapshot, age: Math.max(0, Date.now() - snapshot.at) };
+  }
+
+  queries(): Promise<Queries> {
+    return this.#queries.get();
+  }
+
+  top(): Promise<Top> {
+    return this.#top.get();
+  }
+
+  async searchLogs(about: string | undefined, search: string): Promise<LogSearch> {
+    const matches: NumberedLine[] = [];
+    let searched = 0;
+    const query = { about: about ?? WITH_CONTROLLER, lines: SEARCHED_LINES, follow: false };
+    await this.#options.client.logs(query, (read) => {
+      const line = numbered(read, ++searched);
+      if (matchesSearch(line, search)) matches.push(line);
+    });
+    return { lines: matches.slice(-SHOWN_LINES), matches: matches.length, searched };
   }
 
   async traffic(service: string | undefined): Promise<Traffic> {
@@ -74,10 +111,12 @@ export class Application {
     target.notify(shown);
     await operation.run(client, target);
     this.#snapshot.forget();
+    this.#top.forget();
   }
 
   async #propose(action: Action): Promise<Proposal> {
-    const { client, target } = this.#options;
+    const { client, target, connectActivity } = this.#options;
+    if (action.kind === 'kill') return proposeKill(action.id, await topOf(await connectActivity(target)));
     if (action.kind === 'switchover') {
       const { before, to } = await planSwitchover(client, undefined, target);
       return proposeSwitchover(before.primary ?? '', to);
@@ -86,17 +125,17 @@ export class Application {
     return proposeChange(action, { app, status, restartLoadsCode: client.restartLoadsCode });
   }
 
-  async #readSnapshot(): Promise<Snapshot> {
+  async #readSnapshot(): Promise<Omit<Snapshot, 'age'>> {
     const { client, target, allowsActions } = this.#options;
     const status = await client.inspect();
     const { members } = status.database;
     const [at, flags] = [Date.now(), flagsOf(target)];
     const problems = problemsOf(status, at);
     // A file that is being edited must not hide the running application.
-    const { routes, services } = await this.#definition.get().catch((error: unknown) => {
+    const app = await this.#definition.get().catch((error: unknown) => {
       const about = { part: 'routes', scope: 'routes', command: 'doctor', symptoms: [] };
       problems.push({ ...about, kind: 'warning', severity: 'warning', reason: messageOf(error) });
-      return { routes: [], services: [] };
+      return undefined;
     });
     return {
       at,
@@ -107,11 +146,8 @@ export class Application {
         ...status,
         database: { ...status.database, ...(members && { members: withAlignedPositions(members) }) },
       },
-      routes: routes.map(({ host = '', path, service }) => ({ match: `${host}${path}`, service })),
-      drains: Object.fromEntries(
-        services.flatMap(({ name, stateful }) => (stateful ? [[name, stateful.drain]] : [])),
-      ),
-      problems,
+      ...detailsOf(status, app, flags),
+      problems: withFlags(problems, flags),
       ...(await this.#readFailover(status.database)),
     };
   }
@@ -121,7 +157,9 @@ export class Application {
     if (database.topology === 'none') return { failover: undefined, standby: undefined };
     try {
       const lease = hasSeveralServers(database) ? await readLease(client, target.interrupted) : undefined;
-      return { failover: failoverOf(database, lease), standby: lease?.standby?.id };
+      const failover = failoverOf(database, lease);
+      const sentence = withTargetFlags(failover.sentence, flagsOf(target));
+      return { failover: { ...failover, sentence }, standby: lease?.standby?.id };
     } catch (error) {
       const sentence = `This is unknown, because the lease could not be read: ${messageOf(error)}`;
       return { failover: { sentence, isSafe: false }, standby: undefined };
@@ -158,6 +196,7 @@ export function trafficOf({ times, traffic, events, notes }: History, service?: 
       chosen.map((own) => ({ own, offset: 0 })),
     ),
     events,
+    lacksEvents: notes.some((note) => note.startsWith('The timeline is missing')),
     notes,
   };
 }

@@ -21,6 +21,11 @@ interface Feed {
   failure?: { readonly error: unknown };
 }
 
+export function numbered({ id, text }: LogLine, number: number): NumberedLine {
+  const whole = logLineAsText(text);
+  return { number, id, text: whole.length > LONGEST_LINE ? `${whole.slice(0, LONGEST_LINE)}…` : whole };
+}
+
 export class LogFeeds {
   readonly #feeds = new Map<string | undefined, Feed>();
   readonly #follow: FollowLogs;
@@ -45,10 +50,8 @@ export class LogFeeds {
       this.#feeds.delete(about);
     };
     const feed: Feed = { lines: [], idle: setTimeout(end, IDLE_TIMEOUT).unref(), first: ++this.#number };
-    const add = ({ id, text }: LogLine): void => {
-      const whole = logLineAsText(text);
-      const shown = whole.length > LONGEST_LINE ? `${whole.slice(0, LONGEST_LINE)}…` : whole;
-      feed.lines.push({ number: ++this.#number, id, text: shown });
+    const add = (line: LogLine): void => {
+      feed.lines.push(numbered(line, ++this.#number));
       if (feed.lines.length >= 2 * KEPT_LINES) feed.lines.splice(0, KEPT_LINES);
     };
     this.#follow(about, add, stop.signal).catch((error: unknown) => (feed.failure = { error }));

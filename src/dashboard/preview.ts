@@ -2,13 +2,17 @@
 import type { App, Service } from '../app/model.ts';
 import { UserError } from '../base/errors.ts';
 import { counted, duration } from '../base/format.ts';
+import type { Top } from '../client/database/activity.ts';
 import {
+  canaryOperation,
+  killOperation,
   type Operation,
   restartOperation,
   scaleOperation,
   switchoverOperation,
 } from '../client/operations.ts';
-import type { Status } from '../platform/status.ts';
+import type { AppStatus } from '../controller/control.ts';
+import type { RolloutStatus } from '../platform/rollout-status.ts';
 import { requireService, requireWithinBounds } from '../scaling/override-checks.ts';
 import type { Action, Preview } from './view.ts';
 
@@ -18,16 +22,17 @@ export interface Proposal extends Omit<Preview, 'command'> {
 
 /** @throws UserError when the action is not possible */
 export function proposeChange(
-  action: Exclude<Action, { kind: 'switchover' }>,
+  action: Exclude<Action, { kind: 'switchover' | 'kill' }>,
   {
     app,
     status,
     restartLoadsCode,
-  }: { readonly app: App; readonly status: Status; readonly restartLoadsCode: boolean },
+  }: { readonly app: App; readonly status: AppStatus; readonly restartLoadsCode: boolean },
 ): Proposal {
   const service = requireService(app, action.service);
-  const current = status.services.find(({ name }) => name === service.name)?.wanted ?? 0;
-  if (action.kind === 'restart') return ofRestart(service, current, restartLoadsCode);
+  const { wanted: current = 0, rollout } = status.services.find(({ name }) => name === service.name) ?? {};
+  if (action.kind === 'restart') return ofRestart(service, current, restartLoadsCode, status);
+  if (action.kind !== 'scale') return ofCanary(action.kind, service, rollout);
   requireWithinBounds(app, service.name, action.count);
   return ofScale(service, current, action.count);
 }
@@ -58,22 +63,86 @@ function autoscalingOf({ instances: { min: _min, max: _max, ...targets } }: Serv
   return isAutoscaled ? ['The service is autoscaled, so the number will go on following the load.'] : [];
 }
 
-function ofRestart(service: Service, count: number, loadsCode: boolean): Proposal {
+function ofRestart(service: Service, count: number, loadsCode: boolean, status: AppStatus): Proposal {
+  const isRolledBack = status.services.some((one) => one.rollout?.state === 'aborted');
   const { name, strategy, rollout } = service;
   const instances = counted(count, 'instance');
   const replacement =
-    loadsCode && rollout !== undefined
+    loadsCode && rollout !== undefined && status.migrations.state !== 'held'
       ? `A canary will get users step by step, and replace ${instances} unless it is rolled back.`
       : `${instances} will be replaced, one at a time.`;
   return {
     title: `Restart ${name}`,
     effects: [
       ...(loadsCode ? ['This releases the code that is in the folder now, even if it was rolled back.'] : []),
+      ...(!loadsCode && isRolledBack
+        ? [
+            'This restarts the old version. The release stays rolled back until you deploy a corrected or the previous one.',
+          ]
+        : []),
       ...(strategy === 'recreate'
         ? [`${instances} will stop before any new one starts, so the service is unavailable meanwhile.`]
         : [replacement, sessionsOf(service)]),
     ],
     operation: restartOperation(name),
+  };
+}
+
+/** The title names the step, so that a confirmation does not apply to a later one. */
+function ofCanary(
+  action: 'promote' | 'promote-all' | 'abort',
+  { name }: Service,
+  rollout: RolloutStatus | undefined,
+): Proposal {
+  if (rollout?.preview === undefined) throw new UserError(`${name} has no canary now`);
+  const operation = canaryOperation(action, name);
+  if (action === 'abort')
+    return {
+      title: `Abort the canary of ${name}`,
+      effects: [
+        'All users go back to the old version, and the new instances stop.',
+        'The whole release is rolled back, with its other services. Its migrations stay applied.',
+      ],
+      operation,
+    };
+  const { share, steps } = rollout;
+  const next = (action === 'promote' ? steps.find((step) => step > share) : undefined) ?? 100;
+  return {
+    title:
+      share === 100
+        ? `Finish the canary of ${name}`
+        : `Promote the canary of ${name} from ${share} % to ${next} %`,
+    effects: [
+      share === 100
+        ? 'The old instances stop.'
+        : `The new version gets ${next} % of the users, without waiting for this step's verdict.`,
+      ...(share === 100
+        ? []
+        : ['It is still compared with the old version, and rolled back if it is worse.']),
+    ],
+    operation,
+  };
+}
+
+/** @throws UserError if the connection has finished its work meanwhile */
+export function proposeKill(id: string, { connections }: Top): Proposal {
+  const found = connections.find((one) => one.id === id);
+  if (found === undefined) throw new UserError(`connection ${id} has finished meanwhile`);
+  const { instance, owner, transaction, blocks } = found;
+  return {
+    title: `Kill connection ${id} of ${instance ?? owner}`,
+    effects: [
+      'The connection is closed, and its client gets an error.',
+      ...(transaction === undefined
+        ? []
+        : [
+            `Its transaction is rolled back, which undoes ${counted(transaction.rowsChanged, 'changed row')}.`,
+          ]),
+      ...(blocks.length === 0
+        ? []
+        : [`${counted(blocks.length, 'connection waits', 'connections wait')} for it.`]),
+    ],
+    operation: killOperation(id),
   };
 }
 

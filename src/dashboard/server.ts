@@ -12,10 +12,14 @@ import { loadAssets } from './assets.ts';
 import type { Assets } from './build-assets.ts';
 import { Guard } from './guard.ts';
 
+const WHOLE_NUMBER = 'Enter the number of instances as a whole number, 0 or more.';
+
 const service = z.string();
 const action = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('scale'), service, count: z.int().min(0) }),
   z.object({ kind: z.literal('restart'), service }),
+  z.object({ kind: z.literal(['promote', 'promote-all', 'abort']), service }),
+  z.object({ kind: z.literal('kill'), id: z.string() }),
   z.object({ kind: z.literal('switchover') }),
 ]);
 
@@ -71,6 +75,12 @@ function api(application: Application, allowsActions: boolean): Hono {
     .get('/logs', (c) =>
       c.json(application.logs.after(c.req.query('about') || undefined, Number(c.req.query('after') ?? 0))),
     )
+    .post('/logs/search', async (c) => {
+      const { about, search } = await body(c, z.object({ about: z.string(), search: z.string() }));
+      return c.json(await application.searchLogs(about || undefined, search));
+    })
+    .get('/queries', async (c) => c.json(await application.queries()))
+    .get('/top', async (c) => c.json(await application.top()))
     .post('/explain', async (c) => {
       const { key, service: name } = await body(c, z.object({ key: z.string(), service }));
       return c.json(await application.explain(key, name));
@@ -88,6 +98,8 @@ function api(application: Application, allowsActions: boolean): Hono {
 
 async function body<Shape>(c: Context, schema: z.ZodType<Shape>): Promise<Shape> {
   const parsed = schema.safeParse(await c.req.json().catch(() => undefined));
-  if (!parsed.success) throw new UserError(`the request is not valid: ${z.prettifyError(parsed.error)}`);
-  return parsed.data;
+  if (parsed.success) return parsed.data;
+  // Only the count is typed by a person.
+  if (parsed.error.issues.some(({ path }) => path.at(-1) === 'count')) throw new UserError(WHOLE_NUMBER);
+  throw new UserError(`the request is not valid: ${z.prettifyError(parsed.error)}`);
 }

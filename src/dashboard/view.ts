@@ -1,12 +1,15 @@
 /** What the dashboard's server sends to its page. */
 import type { Problem } from '../controller/problems/order-problems.ts';
 import type { FailoverReadiness } from '../database/cluster/failover-readiness.ts';
+import type { QueryRanking, RankedQuery } from '../database/activity/query-ranking.ts';
 import type { TimelineEvent, Percentiles } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 
 export interface Snapshot {
   /** When it was collected, in ms since the epoch. */
   readonly at: number;
+  /** How many ms before this response that was. The browser's clock may differ. */
+  readonly age: number;
   /** `this machine`, or the kubeconfig context. */
   readonly where: string;
   /** The flags that point a command at the same application. */
@@ -16,6 +19,14 @@ export interface Snapshot {
   readonly routes: readonly { readonly match: string; readonly service: string }[];
   /** The drain timeout of each stateful service, in ms. */
   readonly drains: Readonly<Record<string, number>>;
+  /** Where a request to each stateful service has the user's key. */
+  readonly keySources: Readonly<Record<string, string>>;
+  /** The earliest end of each serving canary's step, in ms since the epoch. */
+  readonly stepEnds: Readonly<Record<string, number>>;
+  /** The ends of the restorable window, as `restore --to` takes them. */
+  readonly restore: { readonly from: string; readonly until: string } | undefined;
+  /** The reminder to save the backup key. */
+  readonly unsavedKey: string | undefined;
   readonly problems: readonly Problem[];
   readonly failover: FailoverReadiness | undefined;
   readonly standby: string | undefined;
@@ -31,6 +42,8 @@ export interface Traffic extends Percentiles {
   readonly latency: Series;
   readonly sessions: Series;
   readonly events: readonly TimelineEvent[];
+  /** The events could not be read, and `notes` says why. */
+  readonly lacksEvents?: boolean;
   readonly notes: readonly string[];
 }
 
@@ -46,9 +59,27 @@ export interface LogBatch {
   readonly lines: readonly NumberedLine[];
 }
 
+export interface LogSearch {
+  /** The newest matches. */
+  readonly lines: readonly NumberedLine[];
+  readonly matches: number;
+  readonly searched: number;
+}
+
+export interface Query extends RankedQuery {
+  /** What the last release has done to it, as `database queries` words it. */
+  readonly changeText?: string;
+}
+
+export interface Queries extends QueryRanking {
+  readonly queries: readonly Query[];
+}
+
 export type Action =
   | { readonly kind: 'scale'; readonly service: string; readonly count: number }
   | { readonly kind: 'restart'; readonly service: string }
+  | { readonly kind: 'promote' | 'promote-all' | 'abort'; readonly service: string }
+  | { readonly kind: 'kill'; readonly id: string }
   | { readonly kind: 'switchover' };
 
 export interface Preview {

@@ -1,5 +1,6 @@
 /** Operates the dashboard's page in Chromium. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 
@@ -10,13 +11,14 @@ export const VIEWS = {
   Sessions: '.strip',
   Database: '[data-member]',
   Logs: '.line',
+  Queries: '[data-query], .empty',
 } as const;
 
 export type View = keyof typeof VIEWS;
 export const VIEW_NAMES = Object.keys(VIEWS) as View[];
 
 export async function show(page: Page, view: View): Promise<void> {
-  await page.getByRole('link', { name: view }).click();
+  await page.getByRole('link', { name: view, exact: true }).click();
   await page.locator(`a[aria-current]:text-is("${view}")`).waitFor();
   await page.locator(VIEWS[view]).first().waitFor();
 }
@@ -35,4 +37,22 @@ export async function assertAccessible(page: Page, what: string): Promise<void> 
   );
   const found = violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`);
   assert.deepEqual(found, [], what);
+}
+
+/**
+ * Checks that the page is accessible, and fits a phone. With `HOLDFAST_PICTURES=FOLDER` it also keeps a picture of both widths
+ * there, to be looked at.
+ */
+export async function assertSound(page: Page, what: string): Promise<void> {
+  const folder = process.env['HOLDFAST_PICTURES'];
+  for (const width of [390, 1_280]) {
+    await page.setViewportSize({ width, height: 800 });
+    if (folder !== undefined)
+      await page.screenshot({
+        path: join(folder, `${what.replaceAll(' ', '-')}-${width}.png`),
+        fullPage: true,
+      });
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), width, what);
+  }
+  await assertAccessible(page, what);
 }

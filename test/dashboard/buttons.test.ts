@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { pollUntil } from '../../src/base/poll.ts';
 import { commandLine } from '../../src/cli/command-line.ts';
 import { targetOf, type CommandContext } from '../../src/cli/command.ts';
-import { connect } from '../../src/client/connect.ts';
+import { connect, connectActivity } from '../../src/client/connect.ts';
 import type { MachineControl } from '../../src/controller/control.ts';
 import { listenForControl } from '../../src/controller/machine/control-server.ts';
 import { Application } from '../../src/dashboard/application.ts';
@@ -16,31 +16,53 @@ import type { Action } from '../../src/dashboard/view.ts';
 import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
 import { openStateFolder } from '../../src/platform/machine/state/open-state-folder.ts';
 import { controlSocket, leaseFolder, stateFolder } from '../../src/platform/machine/state/state-folder.ts';
-import { FakeApplication } from './fake-application.ts';
+import { CANARY, FakeApplication } from './fake-application.ts';
 
 const FILE = `name: shop
 services: { web: { run: 'true', instances: { min: 2, max: 6 }, rollout: {} } }
 routes: { /: web }
 `;
 
+/** A kill needs a database server, so incidents.soak.ts presses that button. */
+type Kinds = Exclude<Action['kind'], 'kill'>;
+
+const steered = (action: string): unknown[] => ['steer', { web: { action, stage: CANARY.stage } }];
+
 /** A new kind of action does not compile until it is listed here. */
-const BUTTONS: { readonly [Kind in Action['kind']]: readonly [Action & { kind: Kind }, unknown[]] } = {
+const BUTTONS: { readonly [Kind in Kinds]: readonly [Action & { kind: Kind }, unknown[]] } = {
   scale: [{ kind: 'scale', service: 'web', count: 4 }, ['scale', { web: 4 }]],
   restart: [{ kind: 'restart', service: 'web' }, ['restart', 'web', true]],
+  promote: [{ kind: 'promote', service: 'web' }, steered('promote')],
+  'promote-all': [{ kind: 'promote-all', service: 'web' }, steered('promote-all')],
+  abort: [{ kind: 'abort', service: 'web' }, steered('abort')],
   switchover: [{ kind: 'switchover' }, ['promote', 'database-2']],
 };
 
 /** Returns the changes that `work` requests of an application whose controller and database agents only record them. */
-async function changesOf(folder: string, work: () => Promise<unknown>): Promise<unknown[]> {
-  const [state, { status }, changes] = [stateFolder(folder), new FakeApplication(['web']), [] as unknown[]];
+async function changesOf(
+  folder: string,
+  hasCanary: boolean,
+  work: () => Promise<unknown>,
+): Promise<unknown[]> {
+  const [state, fake, changes] = [stateFolder(folder), new FakeApplication(['web']), [] as unknown[]];
   await openStateFolder(state);
   const record =
     (name: string) =>
     async (...parameters: unknown[]) => {
       changes.push([name, ...parameters]);
-      return status;
+      return fake.status;
     };
-  const control = { status: async () => status, scale: record('scale'), restart: record('restart') };
+  const steerRollouts = (requests: unknown): Promise<unknown> => {
+    fake.setCanary(undefined);
+    return record('steer')(requests);
+  };
+  if (hasCanary) fake.setCanary(CANARY);
+  const control = {
+    status: async () => fake.status,
+    scale: record('scale'),
+    restart: record('restart'),
+    steerRollouts,
+  };
   const listener = await listenForControl(controlSocket(state), control as unknown as MachineControl);
   const store = new FileLeaseStore(leaseFolder(state));
   const standby = { id: 'database-2', life: 'a' };
@@ -80,14 +102,21 @@ for (const [action, change] of Object.values(BUTTONS))
       hurried: signal,
     };
     const target = targetOf({ app: folder }, context);
+    const hasCanary = change[0] === 'steer';
     let words: string[] = [];
-    const ofButton = await changesOf(folder, async () => {
-      const page = new Application({ client: await connect(target), target, connect, allowsActions: true });
+    const ofButton = await changesOf(folder, hasCanary, async () => {
+      const page = new Application({
+        client: await connect(target),
+        target,
+        connect,
+        connectActivity,
+        allowsActions: true,
+      });
       const { title, command } = await page.preview(action);
       words = command.split(' ').slice(1);
       await page.act(action, title);
     });
-    const ofCommand = await changesOf(folder, () =>
+    const ofCommand = await changesOf(folder, hasCanary, () =>
       commandLine(context, () => undefined).parseAsync(words, { from: 'user' }),
     );
     assert.deepEqual({ ofButton, ofCommand }, { ofButton: [change], ofCommand: [change] });

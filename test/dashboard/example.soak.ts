@@ -81,6 +81,18 @@ test('the dashboard shows and changes the running example', async (t) => {
     await page.locator('[data-instance=community-3]').waitFor();
   });
 
+  await t.test('the restart of a service with handoff shows no problem', async () => {
+    let isRestarting = true;
+    const restart = app.must('restart', 'login').finally(() => (isRestarting = false));
+    const red: string[] = [];
+    await until('it has restarted', 120_000, async () => {
+      red.push(...(await page.locator('main .state.bad').allInnerTexts()));
+      return !isRestarting;
+    });
+    await restart;
+    assert.deepEqual(red, []);
+  });
+
   await t.test('a failover appears on the timeline', async () => {
     await show(page, 'Traffic');
     await killPrimary(app);

@@ -2,14 +2,65 @@
 import { once } from 'node:events';
 import { appFromData } from '../../src/app/parse.ts';
 import type { AppClient, DatabaseClient, Target } from '../../src/client/app-client.ts';
+import type { ActivityAccess } from '../../src/client/database/activity.ts';
 import type { AppStatus } from '../../src/controller/control.ts';
 import { serveDashboard, type Dashboard } from '../../src/dashboard/server.ts';
+import type { ServerConnection } from '../../src/database/activity/connections.ts';
+import type { RankedQuery } from '../../src/database/activity/query-ranking.ts';
 import { NO_LEASE } from '../../src/database/cluster/lease.ts';
 import type { ComparisonStatus } from '../../src/database/verify/comparison-status.ts';
 import type { History } from '../../src/platform/history.ts';
+import type { RolloutStatus } from '../../src/platform/rollout-status.ts';
 import type { InstanceStatus, ServiceStatus } from '../../src/platform/status.ts';
 
 const MINUTE = 60_000;
+
+export const CANARY: RolloutStatus = {
+  state: 'serving',
+  share: 25,
+  steps: [5, 25, 50],
+  since: Date.now(),
+  stage: 'a/serving/25',
+  message: 'canary at 25 %: the versions are compared for 60 s',
+  preview: 'x-holdfast-preview: a',
+  stable: { instances: ['cart-1', 'cart-2'], requests: 900, errors: 0, p50: 4, p95: 9, p99: 20 },
+  canary: { instances: ['cart-3'], requests: 300, errors: 150, p50: 4, p95: 9, p99: 20 },
+};
+
+export const MARKUP_STATEMENT = 'SELECT `<img src=x onerror=alert(1)>` FROM orders WHERE customer = ?';
+
+const STEP = { table: 'orders', type: 'ref', key: 'customer', rows: 3, extra: '' };
+const FAST = { count: 9_000, time: 4_000, p50: 0.3, p95: 0.9, rowsExamined: 3, plan: [STEP] };
+const SLOW = {
+  count: 40,
+  time: 1_600,
+  p50: 38,
+  p95: 52,
+  rowsExamined: 200_000,
+  plan: [{ ...STEP, type: 'ALL', key: '' }],
+};
+const ORIGIN = { service: 'cart', version: '1a2b3c4d' };
+const QUERIES: readonly RankedQuery[] = [
+  { id: 'fast', ...ORIGIN, ...FAST, statement: `SELECT ${'a_long_column, '.repeat(60)}id FROM members` },
+  {
+    id: 'slow',
+    ...ORIGIN,
+    ...SLOW,
+    statement: MARKUP_STATEMENT,
+    change: { kind: 'slower', before: FAST, after: SLOW },
+  },
+];
+const CONNECTION = { host: '', owner: 'cart', isInternal: false, time: 42_000 };
+const CONNECTIONS: readonly ServerConnection[] = [
+  { ...CONNECTION, connection: 7, state: 'idle in a transaction', statement: '' },
+  {
+    ...CONNECTION,
+    connection: 8,
+    state: 'Updating',
+    statement: MARKUP_STATEMENT,
+    waitsFor: { lock: 'a row lock in orders', holders: [7] },
+  },
+];
 
 export class FakeApplication {
   status: AppStatus;
@@ -18,6 +69,12 @@ export class FakeApplication {
   readonly changes: unknown[] = [];
   readonly links: string[] = [];
   polls = 0;
+  hasOneSample = false;
+  hasSlowerStatement = true;
+  /** How often the database was asked for its statements or connections. */
+  activityPolls = 0;
+  /** While it is set, reading the status waits for it. */
+  delay: Promise<void> | undefined;
 
   /** Every second service is stateful, starting with the first. */
   constructor(names: readonly string[] = ['cart', 'web'], instances = 3) {
@@ -69,6 +126,15 @@ export class FakeApplication {
     this.status = { ...this.status, services };
   }
 
+  /** Sets or removes the canary of the first service. */
+  setCanary(rollout: RolloutStatus | undefined): void {
+    const services = this.status.services.map(({ rollout: _rollout, ...one }, index) => ({
+      ...one,
+      ...(index === 0 && rollout && { rollout }),
+    }));
+    this.status = { ...this.status, services };
+  }
+
   /** Lets the last database server differ from the primary, while a comparison is still running. */
   diverge(table: string): void {
     const comparison: ComparisonStatus = {
@@ -87,10 +153,28 @@ export class FakeApplication {
       client: this.#client(target),
       target,
       connect: (own) => Promise.resolve(this.#client(own)),
+      connectActivity: () => Promise.resolve(this.#activity()),
       allowsActions,
       port,
       onNextLink: (link) => this.links.push(link),
     });
+  }
+
+  #activity(): ActivityAccess {
+    this.activityPolls += 1;
+    const kill = (): Promise<never> => Promise.reject(new Error('there is no server'));
+    return {
+      servers: async () => [
+        { id: 'database-1', isPrimary: true, connections: async () => [...CONNECTIONS], kill },
+      ],
+      instances: async () => () => 'cart-1',
+      queries: async () => ({
+        from: Date.now() - 60 * MINUTE,
+        queries: QUERIES.slice(0, this.hasSlowerStatement ? 2 : 1),
+        statements: 2,
+        time: 5_600,
+      }),
+    };
   }
 
   #client({ interrupted }: Target): AppClient {
@@ -103,11 +187,12 @@ export class FakeApplication {
       status: async () => this.status,
       inspect: async () => {
         this.polls += 1;
+        await this.delay;
         if (this.failure !== undefined) throw this.failure;
         return this.status;
       },
       definition: async () => definitionOf(this.status),
-      history: async () => historyOf(this.status),
+      history: async () => (this.hasOneSample ? oneSample() : historyOf(this.status)),
       database: async () => database,
       scale: async (counts) => void this.changes.push(counts),
       restart: async (name) => void this.changes.push(name),
@@ -122,7 +207,8 @@ export class FakeApplication {
         reason: 'slot 7 belongs to cart-1',
         moves: [{ epoch: 3, at: Date.now() - MINUTE, from: 'cart-3', to: 'cart-1', reason: 'cart-3 left' }],
       }),
-      logs: async (_, onLine) => {
+      logs: async ({ follow }, onLine) => {
+        if (!follow) return onLine({ id: 'controller', text: 'an older line' });
         for (let n = 0; n < 5_000; n++) onLine({ id: `cart-${1 + (n % 3)}`, text: `GET /cart/${n} 200` });
         await once(interrupted, 'abort');
       },
@@ -175,6 +261,17 @@ function historyOf({ services }: AppStatus): History {
       { at: now - 20 * MINUTE, kind: 'failover', part: 'database', text: 'database-1 is the primary' },
       { at: now - 9 * MINUTE, kind: 'scaling', part: 'cart', text: 'from 2 to 3 instances' },
     ],
+    notes: [],
+  };
+}
+
+function oneSample(): History {
+  const times = [-20_000, -10_000, 0].map((offset) => Date.now() + offset);
+  const values = [null, 148, null];
+  return {
+    times,
+    traffic: [{ service: 'cart', requests: values, errors: values, latency: values }],
+    events: [],
     notes: [],
   };
 }

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { loadAssets } from '../../src/dashboard/assets.ts';
+import { until } from '../cluster/until.ts';
 import { openPage } from '../example/browser.ts';
 import { OUTAGE } from '../support/statuses.ts';
-import { assertAccessible, findUser, show, VIEW_NAMES } from './browser.ts';
-import { FakeApplication } from './fake-application.ts';
+import { assertAccessible, assertSound, findUser, show, VIEW_NAMES } from './browser.ts';
+import { CANARY, FakeApplication, MARKUP_STATEMENT } from './fake-application.ts';
 
 test('the page is under 150 KB compressed', async (t) => {
   const bytes = Object.values(await loadAssets()).reduce((sum, text) => sum + gzipSync(text).length, 0);
@@ -65,6 +66,104 @@ test('every view is accessible in the dark and on a phone, and the page recovers
   await show(page, 'Database');
   await page.getByText('2 transactions to apply').waitFor();
   await assertAccessible(page, 'a replica site');
+});
+
+test('the page keeps to what it knows, and to what was typed', async (t) => {
+  const fake = new FakeApplication();
+  await using dashboard = await fake.serve({ allowsActions: true });
+  await using opened = await openPage(`${dashboard.link}#traffic`);
+  const { page } = opened;
+
+  await t.test('the database is not asked for its activity in a view that does not show it', async () => {
+    await page.locator('.plot canvas').first().waitFor();
+    await show(page, 'Sessions');
+    assert.equal(fake.activityPolls, 0);
+  });
+
+  await t.test('a slower statement comes first, and statements stay text', async () => {
+    await show(page, 'Overview');
+    await page.getByRole('link', { name: 'Show its plan' }).click();
+    await page.locator('[data-plan^=Before]').waitFor();
+    assert.equal(await page.locator('[data-query] button').first().innerText(), MARKUP_STATEMENT);
+    assert.equal(await page.locator('main img').count(), 0);
+    await assertSound(page, 'statements');
+    await show(page, 'Database');
+    await page.locator('[data-role=blocked]').getByText(MARKUP_STATEMENT).waitFor();
+    assert.equal(await page.locator('main img').count(), 0);
+  });
+
+  await t.test('a search outlasts a change of view, and reaches older lines', async () => {
+    await show(page, 'Logs');
+    await page.getByLabel('Search the logs').fill('older');
+    await show(page, 'Overview');
+    await page.getByRole('link', { name: 'Logs' }).click();
+    await page.getByText('None of these lines matches').waitFor();
+    await page.getByLabel('Search the logs').press('Enter');
+    await page.getByText('an older line').waitFor();
+  });
+
+  await t.test('a count that is none gets a sentence, and Enter confirms only a valid one', async () => {
+    await show(page, 'Overview');
+    await page.getByRole('button', { name: 'Scale cart' }).click();
+    const count = page.getByLabel('Instances');
+    for (const typed of ['-1', '', '2.5']) {
+      await count.fill(typed);
+      await page.getByText('Enter the number of instances as a whole number').waitFor();
+      await count.press('Enter');
+    }
+    await count.fill('5');
+    await page.getByText('holdfast scale cart=5').waitFor();
+    await count.press('Enter');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    assert.deepEqual(fake.changes, [{ cart: 5 }]);
+  });
+
+  await t.test('the header says how old the state is while a poll hangs', async () => {
+    const delay = Promise.withResolvers<void>();
+    fake.delay = delay.promise;
+    await page
+      .locator('.age')
+      .getByText(/^\d+ s old$/)
+      .waitFor();
+    delay.resolve();
+    await page.locator('.age').waitFor({ state: 'detached' });
+  });
+
+  await t.test('a single sample is drawn', async () => {
+    fake.hasOneSample = true;
+    await show(page, 'Traffic');
+    await page.getByText('peak 148').waitFor();
+    // Nothing else in the chart has the accent's full colour.
+    const isDrawn = `(() => {
+      const canvas = document.querySelector('.chart.requests canvas');
+      const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
+      return data.some((red, at) => at % 4 === 0 && red === 0x4f && data[at + 2] === 0xd5 && data[at + 3] === 255);
+    })()`;
+    await until('there is a point', 15_000, () => page.evaluate<boolean>(isDrawn));
+    await assertSound(page, 'one sample');
+    fake.hasOneSample = false;
+  });
+
+  await t.test('on a phone, a restarting service stays in view, and large text fits', async () => {
+    const waiting = ['cart', 'cart-1', 'cart-2', 'cart-3', 'cart'].map((part) => ({
+      part,
+      reason: 'it is being replaced',
+    }));
+    fake.status = { ...fake.status, state: 'changing', waiting };
+    fake.hasSlowerStatement = false;
+    await show(page, 'Overview');
+    await page.getByText('4 more').waitFor();
+    await page.locator('[data-slower]').waitFor({ state: 'detached' });
+    await assertSound(page, 'a restart');
+    await page.setViewportSize({ width: 390, height: 660 });
+    const { y = Infinity, height = 0 } =
+      (await page.locator('[data-node="service cart"]').boundingBox()) ?? {};
+    assert.ok(y + height < 660, `it ends at ${y + height}`);
+    fake.setCanary(CANARY);
+    await page.getByRole('button', { name: 'Abort' }).waitFor();
+    await page.evaluate('document.documentElement.style.fontSize = "200%"');
+    await assertSound(page, 'large text');
+  });
 });
 
 test('the page follows 100 services with 1,000 instances', async (t) => {

@@ -6,13 +6,26 @@ import type { Action, Preview } from '../view.ts';
 import { request } from './api.ts';
 import { Failure, Loading } from './parts.tsx';
 
-const LABELS = { scale: 'Scale', restart: 'Restart', switchover: 'Switch over' };
+const LABELS: Readonly<Record<Action['kind'], string>> = {
+  scale: 'Scale',
+  restart: 'Restart',
+  switchover: 'Switch over',
+  promote: 'Promote',
+  'promote-all': 'Promote to all',
+  abort: 'Abort',
+  kill: 'Kill',
+};
 
 export function ActionDialog({ first, onClose }: { first: Action; onClose: () => void }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const [action, setAction] = useState(first);
   const [result, setResult] = useState<{ of: Action; preview?: Preview; error?: string }>();
   const { preview, error } = result?.of === action ? result : { preview: undefined, error: undefined };
+  const confirm = useRef<HTMLButtonElement>(null);
+  // Enter then confirms, but never before the preview is shown. The count's field keeps the focus, and submits the form.
+  useEffect(() => {
+    if (preview !== undefined && action.kind !== 'scale') confirm.current?.focus();
+  }, [preview]);
   useEffect(() => dialog.current?.showModal(), []);
   useEffect(() => {
     let isCurrent = true;
@@ -24,34 +37,40 @@ export function ActionDialog({ first, onClose }: { first: Action; onClose: () =>
       .then((outcome) => isCurrent && setResult({ of: action, ...outcome }));
     return () => void (isCurrent = false);
   }, [action]);
-  const run = (): void => {
+  const run = (event: Event): void => {
+    event.preventDefault();
+    if (preview === undefined) return;
     setResult(undefined);
-    request('actions/run', { action, shown: preview?.title }).then(
+    request('actions/run', { action, shown: preview.title }).then(
       () => dialog.current?.close(),
       (failure: unknown) => setResult({ of: action, error: messageOf(failure) }),
     );
   };
   return (
     <dialog ref={dialog} onClose={onClose} aria-labelledby="action-title">
-      <h2 id="action-title">{preview?.title ?? LABELS[action.kind]}</h2>
-      {action.kind === 'scale' && (
-        <label>
-          Instances
-          <input
-            type="number"
-            min="0"
-            defaultValue={action.count}
-            onInput={(event) => setAction({ ...action, count: event.currentTarget.valueAsNumber })}
-          />
-        </label>
-      )}
-      <Effects preview={preview} error={error} />
-      <footer>
-        <button onClick={() => dialog.current?.close()}>Close</button>
-        <button class="primary" disabled={preview === undefined} onClick={run}>
-          {LABELS[action.kind]}
-        </button>
-      </footer>
+      <form onSubmit={run} noValidate>
+        <h2 id="action-title">{preview?.title ?? LABELS[action.kind]}</h2>
+        {action.kind === 'scale' && (
+          <label>
+            Instances
+            <input
+              type="number"
+              min="0"
+              defaultValue={action.count}
+              onInput={(event) => setAction({ ...action, count: event.currentTarget.valueAsNumber })}
+            />
+          </label>
+        )}
+        <Effects preview={preview} error={error} />
+        <footer>
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Close
+          </button>
+          <button ref={confirm} class="primary" disabled={preview === undefined}>
+            {LABELS[action.kind]}
+          </button>
+        </footer>
+      </form>
     </dialog>
   );
 }

@@ -99,7 +99,7 @@ function optionsOf(
         stroke: colour('--series'),
         fill: () => `${colour('--series')()}1f`,
         width: 1.75,
-        points: { show: false },
+        points: { show: false, size: 6, fill: colour('--series'), filter: isolatedPoints },
       },
     ],
     hooks: {
@@ -107,6 +107,14 @@ function optionsOf(
       draw: [(chart) => drawEvents(chart, props().traffic, colour('--wire')())],
     },
   };
+}
+
+/** A value between two gaps has no line, so it gets a dot. */
+function isolatedPoints({ data: [, values = []] }: uPlot): number[] {
+  const isKnown = (index: number): boolean => typeof values[index] === 'number';
+  return Array.from(values, (_, index) => index).filter(
+    (index) => isKnown(index) && !isKnown(index - 1) && !isKnown(index + 1),
+  );
 }
 
 function drawEvents(chart: uPlot, { events }: Traffic, colour: string): void {

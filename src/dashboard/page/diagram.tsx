@@ -4,9 +4,10 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { BackupStatus } from '../../backup/report.ts';
 import { duration } from '../../base/format.ts';
 import { instanceState } from '../../controller/problems/problem-text.ts';
+import { readyText } from '../../platform/ready-text.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import type { Snapshot } from '../view.ts';
-import { Shape, State, toneOf, wordOf } from './parts.tsx';
+import { serverState, Shape, State, toneOf, wordOf } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';
 
 /** A service with more instances shows the ready ones as shapes without names. */
@@ -71,7 +72,7 @@ function wiresOf(snapshot: Snapshot): Wire[] {
       { from: `service ${name}`, to: 'database' },
     ]),
     { from: 'ledger', to: 'database' },
-    ...replicasOf(snapshot).map(({ id, state }) => copy(`member ${id}`, state)),
+    ...replicasOf(snapshot).map(({ id, state }) => copy(`member ${id}`, serverState(state))),
     copy('backup', snapshot.status.backup?.state),
   ];
 }
@@ -107,15 +108,22 @@ function Node({ id, name, state, detail, children }: NodeProps): VNode {
 }
 
 function Service({ service, propose }: { service: ServiceStatus; propose: ViewProps['propose'] }): VNode {
-  const { name, ready, wanted, stateful, instances } = service;
-  const isSettled = ready >= wanted && instances.every(({ state }) => state === 'ready');
+  const { name, ready, wanted, stateful, instances, rollout } = service;
+  const fresh = rollout?.preview === undefined ? [] : rollout.canary.instances;
+  const isSettled =
+    ready >= wanted && fresh.length === 0 && instances.every(({ state }) => state === 'ready');
   const unsettled = instances.some(({ failed }) => failed) ? 'failing' : 'changing';
-  const detail = `${ready} of ${wanted} ready · ${stateful ? 'stateful' : 'stateless'}`;
+  const detail = `${readyText(service)} · ${stateful ? 'stateful' : 'stateless'}`;
   return (
     <Node id={`service ${name}`} name={name} state={isSettled ? 'ready' : unsettled} detail={detail}>
       <ul class="instances">
         {instances.map((one) => (
-          <Instance key={one.id} instance={one} isNamed={instances.length <= NAMED_INSTANCES} />
+          <Instance
+            key={one.id}
+            instance={one}
+            isNamed={instances.length <= NAMED_INSTANCES}
+            isNew={fresh.includes(one.id)}
+          />
         ))}
       </ul>
       {propose && (
@@ -135,7 +143,14 @@ function Service({ service, propose }: { service: ServiceStatus; propose: ViewPr
   );
 }
 
-function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: boolean }): VNode {
+interface InstanceProps {
+  readonly instance: InstanceStatus;
+  readonly isNamed: boolean;
+  /** It runs the canary's version. */
+  readonly isNew: boolean;
+}
+
+function Instance({ instance, isNamed, isNew }: InstanceProps): VNode {
   const { id, address, node } = instance;
   const state = instanceState(instance);
   const isReady = state === 'ready';
@@ -144,6 +159,7 @@ function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: bo
       <Shape state={state} />
       <span class={isNamed || !isReady ? '' : 'unseen'}>{id}</span>
       <span class={isReady ? 'unseen' : `state ${toneOf(state)}`}>{wordOf(state)}</span>
+      {isNew && <strong class="new">new</strong>}
     </li>
   );
 }
@@ -151,8 +167,10 @@ function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: bo
 function Data({ snapshot: { status, problems } }: { snapshot: Snapshot }): VNode {
   const { database, ledger } = status;
   const isDown = problems.some(({ kind, severity }) => kind === 'database-down' && severity === 'failing');
-  const primary = database.members?.find(({ role }) => role === 'primary');
-  const detail = `${primary === undefined ? 'MariaDB' : 'primary'} · ${database.topology}`;
+  const { members = [] } = database;
+  const primary = members.find(({ role }) => role === 'primary');
+  const role = members.length > 1 ? 'no primary' : 'MariaDB';
+  const detail = `${primary === undefined ? role : 'primary'} · ${database.topology}`;
   return (
     <Column title="Data">
       {ledger && <Node id="ledger" name="ledger" state={ledger.state} detail="orders transactions" />}
@@ -178,7 +196,9 @@ function Copies({ snapshot }: { snapshot: Snapshot }): VNode {
       {replicasOf(snapshot).map(({ id, state, behind }) => {
         const role = id === snapshot.standby ? 'standby' : 'replica';
         const lag = behind === undefined ? '' : ` · ${behind} s behind`;
-        return <Node key={id} id={`member ${id}`} name={id} state={state} detail={`${role}${lag}`} />;
+        return (
+          <Node key={id} id={`member ${id}`} name={id} state={serverState(state)} detail={`${role}${lag}`} />
+        );
       })}
       {backup ? (
         <Node id="backup" name="backup" state={backup.state} detail={reach} />
@@ -190,11 +210,11 @@ function Copies({ snapshot }: { snapshot: Snapshot }): VNode {
 }
 
 function reachOf(backup: BackupStatus | undefined, now: number): string {
-  const { site, until } = backup ?? {};
+  const { site, from, until } = backup ?? {};
   if (site?.role === 'replica') return `replica site, ${site.state}`;
-  return until === undefined
-    ? 'nothing to restore yet'
-    : `restorable to ${duration(Math.max(0, now - until))} ago`;
+  if (from === undefined || until === undefined) return 'nothing to restore yet';
+  const ago = (at: number): string => duration(Math.max(0, now - at));
+  return `reaches back ${ago(from)} · newest data ${ago(until)} old`;
 }
 
 /** Draws lines between the elements with a `data-node` in its parent, wherever the layout has put them. */

@@ -1,6 +1,7 @@
 /** Releases, failovers and other changes, as a list and as a lane on the charts' time axis. */
 import type { VNode } from 'preact';
 import type { TimelineEvent } from '../../platform/history.ts';
+import type { Traffic } from '../view.ts';
 import { clock } from './format.ts';
 
 const SIGNS: Readonly<Record<TimelineEvent['kind'], string>> = {
@@ -27,8 +28,11 @@ function Sign({ kind }: Pick<TimelineEvent, 'kind'>): VNode {
   );
 }
 
-export function EventList({ events }: { events: readonly TimelineEvent[] }): VNode {
-  if (events.length === 0) return <p class="dim inset">Nothing has changed in the last hour.</p>;
+/** Lists the last `count` events. */
+export function EventList({ traffic, count }: { traffic: Traffic; count: number }): VNode {
+  const events = traffic.events.slice(-count);
+  if (traffic.lacksEvents === true) return <p class="dim inset">{traffic.notes.join(' ')}</p>;
+  if (events.length === 0) return <p class="dim inset">No event was recorded in the last hour.</p>;
   return (
     <ul class="events rows">
       {events.toReversed().map(({ at, kind, part, text }, index) => (

@@ -3,15 +3,22 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { duration, printable } from '../../base/format.ts';
 import type { Explanation } from '../../routing/explain.ts';
+import type { Snapshot } from '../view.ts';
 import { request, usePoll } from './api.ts';
+import { useKept } from './kept-state.ts';
 import { Card, Choice, Failure, State } from './parts.tsx';
 
 const MOVES_SHOWN = 5;
 
-export function FindUser({ services, now }: { services: readonly string[]; now: number }): VNode {
-  const [chosen, setChosen] = useState('');
-  const [typed, setTyped] = useState('');
-  const [key, setKey] = useState('');
+interface FindUserProps {
+  readonly services: readonly string[];
+  readonly snapshot: Snapshot;
+}
+
+export function FindUser({ services, snapshot: { at: now, keySources } }: FindUserProps): VNode {
+  const [chosen, setChosen] = useKept('user-service');
+  const [key, setKey] = useKept('user-key');
+  const [typed, setTyped] = useState(key);
   const service = services.includes(chosen) ? chosen : (services[0] ?? '');
   const { value: found, error } = usePoll(`${service} ${key}`, 3_000, async () =>
     key === '' ? undefined : request<Explanation>('explain', { key, service }),
@@ -26,7 +33,8 @@ export function FindUser({ services, now }: { services: readonly string[]; now: 
         <input
           type="search"
           aria-label="User key"
-          placeholder="The user's key, such as the value of the header or cookie"
+          placeholder={`The value of ${keySources[service] ?? "the user's key"}`}
+          value={typed}
           autocomplete="off"
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
@@ -42,9 +50,13 @@ export function FindUser({ services, now }: { services: readonly string[]; now: 
 }
 
 function Found({ found, now }: { found: Explanation; now: number }): VNode {
+  const { hasSession, keySource } = found;
+  // The moves are those of the slot, so they say nothing about a user who has no session, unless one of them lost it.
+  const moves = found.moves.filter(({ lost }) => hasSession !== false || lost === true);
   const facts = {
-    User: printable(found.key),
-    'Served by': found.servedBy ?? 'nobody',
+    [keySource === undefined ? 'User' : `User (${keySource})`]: printable(found.key),
+    Session: hasSession === undefined ? 'unknown' : hasSession ? 'yes' : 'none',
+    [hasSession === true ? 'Served by' : 'A request would go to']: found.servedBy ?? 'nobody',
     Owner: found.owner ?? 'nobody',
     'Backup owner': found.second ?? 'none',
     Slot: found.slot,
@@ -60,8 +72,8 @@ function Found({ found, now }: { found: Explanation; now: number }): VNode {
         ))}
       </dl>
       <p class="dim inset">{found.reason}</p>
-      <ul class="moves rows" aria-label="Last moves">
-        {found.moves.slice(0, MOVES_SHOWN).map(({ epoch, at, from, to, reason, lost }) => (
+      <ul class="moves rows" aria-label="Last moves of the slot">
+        {moves.slice(0, MOVES_SHOWN).map(({ epoch, at, from, to, reason, lost }) => (
           <li key={epoch}>
             <span class="dim">{duration(Math.max(0, now - at))} ago</span>
             <strong>

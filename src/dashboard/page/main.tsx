@@ -1,15 +1,19 @@
 /** The frame of the page: navigation, the connection's state, and the chosen view. */
 import { render, type VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { duration } from '../../base/format.ts';
+import { overallState } from '../summary.ts';
 import type { Action, Snapshot } from '../view.ts';
 import { ActionDialog } from './action-dialog.tsx';
 import { request, usePoll } from './api.ts';
-import { clock } from './format.ts';
+import { clock, dateAndTime } from './format.ts';
 import { Loading, State } from './parts.tsx';
+import { OutageBanner } from './problems.tsx';
 import type { ViewProps } from './view-props.ts';
 import { Database } from './views/database.tsx';
 import { Logs } from './views/logs.tsx';
 import { Overview } from './views/overview.tsx';
+import { QueriesView } from './views/queries.tsx';
 import { Sessions } from './views/sessions.tsx';
 import { TrafficView } from './views/traffic.tsx';
 
@@ -25,10 +29,11 @@ const VIEWS: readonly View[] = [
   { name: 'Sessions', Content: Sessions },
   { name: 'Database', Content: Database },
   { name: 'Logs', Content: Logs },
+  { name: 'Queries', Content: QueriesView },
 ];
 const hashOf = ({ name }: View): string => `#${name.toLowerCase()}`;
 
-/** The view is in the URL's fragment, and the keys 1 to 5 change it. */
+/** The view is in the URL's fragment, and the keys 1 to 6 change it. */
 function useView(): View {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
@@ -65,7 +70,13 @@ function Page(): VNode {
       </header>
       <main>
         <Outage snapshot={snapshot} error={error} />
-        {snapshot && <view.Content snapshot={snapshot} propose={propose} />}
+        {snapshot && (
+          <>
+            {view !== FIRST && <OutageBanner snapshot={snapshot} />}
+            <Maintenance snapshot={snapshot} />
+            <view.Content snapshot={snapshot} propose={propose} />
+          </>
+        )}
         {action && <ActionDialog first={action} onClose={() => setAction(undefined)} />}
       </main>
     </>
@@ -85,10 +96,49 @@ function Connection({ snapshot, error }: ConnectionProps): VNode {
           {snapshot.where} · {snapshot.allowsActions ? 'actions allowed' : 'read-only'}
         </span>
       )}
+      {snapshot && <Age snapshot={snapshot} />}
+      {snapshot?.status.maintenance && (
+        <span class="pill">
+          <State state="maintenance" />
+        </span>
+      )}
       <span class="pill" role="status">
-        <State state={error === undefined ? (snapshot?.status.state ?? 'connecting') : 'disconnected'} />
+        <State
+          state={error === undefined ? (snapshot ? overallState(snapshot) : 'connecting') : 'disconnected'}
+        />
       </span>
     </div>
+  );
+}
+
+/** From this many ms on, the header says how old the state is. */
+const WORTH_SAYING = 2_500;
+
+/** It counts on by itself, because a poll may hang. */
+function Age({ snapshot }: { snapshot: Snapshot }): VNode | null {
+  const received = useMemo(() => performance.now(), [snapshot]);
+  const [, setTick] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTick((tick) => tick + 1), 1_000);
+    return () => clearInterval(timer);
+  }, []);
+  const age = snapshot.age + performance.now() - received;
+  return age < WORTH_SAYING ? null : (
+    <span class="age">{age < 10_000 ? `${Math.round(age / 1_000)} s` : duration(age)} old</span>
+  );
+}
+
+function Maintenance({ snapshot: { status, flags } }: { snapshot: Snapshot }): VNode | null {
+  if (status.maintenance === undefined) return null;
+  const { since, pending } = status.maintenance;
+  return (
+    <p class="banner warn-edge">
+      <strong>Maintenance is on since {dateAndTime(since)}.</strong>{' '}
+      {pending.length === 0
+        ? 'Users get the maintenance page, and workers and jobs are held.'
+        : `It is not in full effect yet: ${pending.join('; ')}.`}{' '}
+      To end it: <code>{`holdfast maintenance off${flags}`}</code>
+    </p>
   );
 }
 

@@ -5,8 +5,20 @@ export type Tone = 'good' | 'busy' | 'warn' | 'bad';
 
 const TONES: Readonly<Record<Exclude<Tone, 'busy'>, readonly string[]>> = {
   good: ['ready', 'applied', 'none', 'safe', 'scheduled', 'equal'],
-  warn: ['unready', 'warning', 'retry', 'at risk', 'repairing'],
-  bad: ['dead', 'down', 'failed', 'failing', 'held', 'disconnected', 'differs'],
+  warn: [
+    'unready',
+    'warning',
+    'retry',
+    'at risk',
+    'repairing',
+    'degraded',
+    'unknown',
+    'maintenance',
+    'paused',
+    'slower',
+    'blocked',
+  ],
+  bad: ['dead', 'down', 'failed', 'failing', 'held', 'disconnected', 'differs', 'outage', 'blocking'],
 };
 
 export function toneOf(state: string): Tone {
@@ -15,6 +27,9 @@ export function toneOf(state: string): Tone {
 
 /** The status calls a draining instance `leaving`. */
 export const wordOf = (state: string): string => (state === 'leaving' ? 'draining' : state);
+
+/** An unready database server serves nobody, unlike an unready instance, which keeps its users. */
+export const serverState = (state: string): string => (state === 'unready' ? 'down' : state);
 
 /** Each tone has its own shape: a disc, an open ring, a triangle or a cross. */
 export function Shape({ state }: { state: string }): VNode {

@@ -1,17 +1,19 @@
 /** The database's servers, its failover readiness, the migrations, and what can be restored. */
 import type { VNode } from 'preact';
-import type { BackupStatus } from '../../../backup/report.ts';
 import { siteFacts } from '../../../backup/site/site-text.ts';
-import { duration } from '../../../base/format.ts';
+import { duration, firstLine } from '../../../base/format.ts';
 import { comparisonCondition } from '../../../controller/comparison-condition.ts';
+import type { FailoverReadiness } from '../../../database/cluster/failover-readiness.ts';
 import type { ComparisonStatus, Difference } from '../../../database/verify/comparison-status.ts';
+import type { MemberStatus } from '../../../platform/status.ts';
 import type { Snapshot } from '../../view.ts';
-import { dateAndTime } from '../format.ts';
-import { Bar, Card, Empty, Failure, State } from '../parts.tsx';
+import { Connections } from '../connections.tsx';
+import { Bar, Card, Empty, Failure, serverState, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
+import { hasOwnDatabase } from './queries.tsx';
 
 export function Database({ snapshot, propose }: ViewProps): VNode {
-  const { failover, standby, status } = snapshot;
+  const { failover, status } = snapshot;
   if (failover === undefined)
     return (
       <Card title="Database">
@@ -20,35 +22,59 @@ export function Database({ snapshot, propose }: ViewProps): VNode {
         </Empty>
       </Card>
     );
-  const switchover = propose && standby !== undefined && (
-    <button onClick={() => propose({ kind: 'switchover' })}>Switch over</button>
-  );
   return (
     <>
       <div class="pair">
-        <Card
-          title="If the primary failed now"
-          aside={
-            status.database.topology !== 'external' && <State state={failover.isSafe ? 'safe' : 'at risk'} />
-          }
-        >
-          <p class="lead">{failover.sentence}</p>
-        </Card>
+        <Readiness snapshot={snapshot} failover={failover} />
         {status.backup?.site?.role !== 'replica' && <Migrations snapshot={snapshot} />}
       </div>
-      <Card title={`Servers (${status.database.topology})`} aside={switchover}>
-        <Failure error={status.database.problem} />
-        <Members snapshot={snapshot} />
-      </Card>
+      <Servers snapshot={snapshot} propose={propose} />
+      {hasOwnDatabase(snapshot) && <Connections propose={propose} />}
       {status.database.comparison && <Comparison comparison={status.database.comparison} now={snapshot.at} />}
-      <Backup backup={status.backup} now={snapshot.at} />
+      <Backup snapshot={snapshot} />
     </>
   );
 }
 
-function Members({ snapshot: { status, standby } }: { snapshot: Snapshot }): VNode {
+/** The state is also not `ready` while the topology changes, although the primary serves. */
+function isDown({ problems, failover }: Snapshot): boolean {
+  return (
+    failover?.outage !== undefined ||
+    problems.some(({ kind, effect }) => kind === 'database-down' && effect !== undefined)
+  );
+}
+
+function Readiness({ snapshot, failover }: { snapshot: Snapshot; failover: FailoverReadiness }): VNode {
+  const readiness = snapshot.status.database.topology !== 'external' && (
+    <State state={failover.isSafe ? 'safe' : 'at risk'} />
+  );
+  return (
+    <Card
+      title={isDown(snapshot) ? 'The database is down' : 'If the primary failed now'}
+      aside={isDown(snapshot) ? <State state="down" /> : readiness}
+    >
+      <p class="lead">{failover.sentence}</p>
+    </Card>
+  );
+}
+
+function Servers({ snapshot, propose }: ViewProps): VNode {
+  const { state, topology, problem, members = [] } = snapshot.status.database;
+  const hasStandby = members.some((member) => member.id === snapshot.standby && member.state === 'ready');
+  const switchover = propose && hasStandby && state === 'ready' && (
+    <button onClick={() => propose({ kind: 'switchover' })}>Switch over</button>
+  );
+  return (
+    <Card title={`Servers (${topology})`} aside={switchover}>
+      {members.length < 2 && <Failure error={problem} />}
+      <Members snapshot={snapshot} />
+    </Card>
+  );
+}
+
+function Members({ snapshot: { status, standby, failover } }: { snapshot: Snapshot }): VNode {
   const { database } = status;
-  const members = database.members ?? [
+  const members: readonly MemberStatus[] = database.members ?? [
     { id: 'database', role: 'primary', state: database.state, address: database.address ?? '' },
   ];
   return (
@@ -64,14 +90,19 @@ function Members({ snapshot: { status, standby } }: { snapshot: Snapshot }): VNo
         </tr>
       </thead>
       <tbody>
-        {members.map(({ id, role, state, behind, gtid, address }) => (
+        {members.map(({ id, role, state, behind, gtid, address, problem = '' }) => (
           <tr key={id} data-member={id} data-role={role}>
             <th scope="row">{id}</th>
             <td>
               <span class={`tag ${role}`}>{id === standby ? 'standby' : role}</span>
             </td>
             <td>
-              <State state={state} />
+              <State state={serverState(state)} />
+              {problem !== '' &&
+                members.length > 1 &&
+                (state !== 'ready' || failover?.sentence.includes(problem.slice(0, 40)) !== true) && (
+                  <p class="reason">{firstLine(problem)}</p>
+                )}
             </td>
             <td class="end">{role === 'primary' || behind === undefined ? '–' : `${behind} s`}</td>
             <td class="optional mono">{gtid}</td>
@@ -108,7 +139,8 @@ function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
   );
 }
 
-function Backup({ backup, now }: { backup: BackupStatus | undefined; now: number }): VNode {
+function Backup({ snapshot }: { snapshot: Snapshot }): VNode {
+  const [{ backup }, { at: now, unsavedKey }] = [snapshot.status, snapshot];
   const site = backup?.site?.role === 'replica' ? backup.site : undefined;
   return (
     <Card
@@ -116,12 +148,18 @@ function Backup({ backup, now }: { backup: BackupStatus | undefined; now: number
       aside={backup && <State state={backup.state} />}
     >
       <Failure error={backup?.problem} />
-      {site ? <Facts facts={siteFacts(site, now)} /> : <Restorable backup={backup} now={now} />}
+      {site ? <Facts facts={siteFacts(site, now)} /> : <Restorable snapshot={snapshot} />}
+      {unsavedKey !== undefined && (
+        <p class="inset">
+          <State state="warning" /> {unsavedKey}
+        </p>
+      )}
     </Card>
   );
 }
 
-function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: number }): VNode {
+function Restorable({ snapshot: { status, at: now, restore, flags } }: { snapshot: Snapshot }): VNode {
+  const { backup } = status;
   if (backup === undefined)
     return (
       <Empty title="The database is not backed up">
@@ -129,13 +167,14 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
       </Empty>
     );
   const { from, until, lastBase, verified, gap } = backup;
-  if (from === undefined || until === undefined)
+  if (from === undefined || until === undefined || restore === undefined)
     return <Empty title="Nothing can be restored yet">{backup.progress}</Empty>;
   const place = (at: number): string =>
     `${Math.max(0, Math.min(100, (100 * (at - from)) / Math.max(1, now - from)))}%`;
   const ago = (at: number | undefined): string =>
     at === undefined ? 'never' : `${duration(Math.max(0, now - at))} ago`;
   const facts = {
+    'Oldest point': ago(from),
     'Newest point': ago(until),
     '◆ Last base backup': ago(lastBase),
     'Last verified restore': ago(verified),
@@ -149,11 +188,18 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
           {lastBase !== undefined && <i style={{ left: place(lastBase) }} />}
         </div>
         <div class="row">
-          <span>From {dateAndTime(from)}</span>
-          <span class="end">to {dateAndTime(until)}</span>
+          <span>
+            From <code>{restore.from}</code>
+          </span>
+          <span class="end">
+            to <code>{restore.until}</code>
+          </span>
         </div>
       </div>
       <Facts facts={Object.entries(facts)} />
+      <p class="inset">
+        To go back to a time in this window: <code>{`holdfast restore --to TIME${flags}`}</code>
+      </p>
     </>
   );
 }

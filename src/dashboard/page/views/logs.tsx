@@ -1,53 +1,95 @@
 /** Follows the logs, and filters them by source and text. */
 import type { VNode } from 'preact';
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { LogBatch, NumberedLine, Snapshot } from '../../view.ts';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../../../base/errors.ts';
+import { counted } from '../../../base/format.ts';
+import { matchesSearch, SHOWN_LINES } from '../../log-search.ts';
+import type { LogBatch, LogSearch, NumberedLine, Snapshot } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
+import { useKept } from '../kept-state.ts';
 import { Card, Choice, Empty, Failure, Loading } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 
 const KEPT_LINES = 5_000;
-const SHOWN_LINES = 1_000;
 // oxlint-disable-next-line no-control-regex -- Programs colour their output for terminals.
 const COLOUR_CODES = /\u001B\[[\d;]*m/g;
 
 export function Logs({ snapshot }: ViewProps): VNode {
-  const [about, setAbout] = useState('');
-  const [search, setSearch] = useState('');
-  const { value: batch, error } = usePoll<LogBatch>(about, 500, (last) => readOn(about, last));
-  const lines = useMemo(() => {
-    const wanted = search.toLowerCase();
-    return batch?.lines.filter(({ id, text }) => `${id} ${text}`.toLowerCase().includes(wanted));
-  }, [batch, search]);
-  const count = lines && batch && (
-    <span class="dim">
-      {lines.length} of {batch.lines.length} lines
-    </span>
-  );
+  const [about, setAbout] = useKept('log-source');
+  const [search, setSearch] = useKept('log-search');
+  /** The search for which older lines were requested. */
+  const [older, setOlder] = useState<string>();
+  const isOlder = older === search;
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    setOlder(isOlder ? undefined : search);
+  };
   return (
-    <Card title="Logs" aside={count}>
-      <div class="toolbar">
+    <Card title="Logs">
+      <form class="toolbar" onSubmit={submit}>
         <input
           type="search"
           aria-label="Search the logs"
           placeholder="Search"
+          value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <Choice
           label="Source"
           all="All sources"
-          options={sourcesOf(snapshot)}
+          options={[...new Set([...sourcesOf(snapshot), about])].filter(Boolean)}
           value={about}
           onChange={setAbout}
         />
-      </div>
-      <Failure error={error} />
-      {lines ? (
-        <Lines key={about} lines={lines} isSearch={search !== ''} />
+        <button>{isOlder ? 'Follow new lines' : 'Load older lines'}</button>
+      </form>
+      {isOlder ? (
+        <Older key={about} about={about} search={search} />
       ) : (
-        error === undefined && <Loading />
+        <Live key={about} about={about} search={search} />
       )}
     </Card>
+  );
+}
+
+interface SearchProps {
+  readonly about: string;
+  readonly search: string;
+}
+
+function Live({ about, search }: SearchProps): VNode {
+  const { value: batch, error } = usePoll<LogBatch>(about, 500, (last) => readOn(about, last));
+  const lines = useMemo(() => batch?.lines.filter((line) => matchesSearch(line, search)), [batch, search]);
+  const note = `${lines?.length} of the ${counted(batch?.lines.length ?? 0, 'recent line')}. New lines appear as they are written.`;
+  return <Result lines={lines} error={error} note={note} />;
+}
+
+function Older({ about, search }: SearchProps): VNode {
+  const [{ found, error }, setResult] = useState<{ found?: LogSearch; error?: string }>({});
+  useEffect(() => {
+    request<LogSearch>('logs/search', { about, search }).then(
+      (result) => setResult({ found: result }),
+      (failure: unknown) => setResult({ error: messageOf(failure) }),
+    );
+  }, []);
+  const note = `${found?.matches} of the last ${counted(found?.searched ?? 0, 'line')}. For more, use holdfast logs --lines.`;
+  return <Result lines={found?.lines} error={error} note={note} />;
+}
+
+interface ResultProps {
+  readonly lines: readonly NumberedLine[] | undefined;
+  readonly error: string | undefined;
+  readonly note: string;
+}
+
+function Result({ lines, error, note }: ResultProps): VNode {
+  return (
+    <>
+      <Failure error={error} />
+      {lines === undefined && error === undefined && <Loading />}
+      {lines && <p class="dim log-note">{note}</p>}
+      {lines && <Lines lines={lines} />}
+    </>
   );
 }
 
@@ -77,7 +119,7 @@ function sourcesOf({ status }: Snapshot): string[] {
 }
 
 /** The view follows new lines unless the reader has scrolled up. */
-function Lines({ lines, isSearch }: { lines: readonly NumberedLine[]; isSearch: boolean }): VNode {
+function Lines({ lines }: { lines: readonly NumberedLine[] }): VNode {
   const frame = useRef<HTMLDivElement>(null);
   const isFollowing = useRef(true);
   useLayoutEffect(() => {
@@ -95,11 +137,7 @@ function Lines({ lines, isSearch }: { lines: readonly NumberedLine[]; isSearch: 
         isFollowing.current = scrollHeight - scrollTop - clientHeight < 30;
       }}
     >
-      {lines.length === 0 && (
-        <Empty title={isSearch ? 'No line matches' : 'No lines yet'}>
-          New lines appear as they are written.
-        </Empty>
-      )}
+      {lines.length === 0 && <Empty title="None of these lines matches" />}
       {lines.slice(-SHOWN_LINES).map(({ number, id, text }) => (
         <div key={number} class="line">
           <span>{id}</span>

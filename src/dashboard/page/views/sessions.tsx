@@ -21,7 +21,7 @@ export function Sessions({ snapshot }: ViewProps): VNode {
     );
   return (
     <>
-      <FindUser services={services.map(({ name }) => name)} now={snapshot.at} />
+      <FindUser services={services.map(({ name }) => name)} snapshot={snapshot} />
       {services.map((service) => (
         <Shares key={service.name} service={service} snapshot={snapshot} />
       ))}

@@ -1,12 +1,12 @@
 /** The last hour's traffic, with the events that may explain it on the same time axis. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { HISTORY_SPAN } from '../../../platform/history.ts';
 import type { Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Chart } from '../chart.tsx';
 import { EventLane, EventList } from '../events.tsx';
 import { CHARTS } from '../format.ts';
+import { useKept } from '../kept-state.ts';
 import { Card, Choice, Empty, Failure, Loading } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 
@@ -15,7 +15,7 @@ const LISTED_EVENTS = 200;
 const SHORTEST_SPAN = 60_000;
 
 export function TrafficView({ snapshot }: ViewProps): VNode {
-  const [service, setService] = useState('');
+  const [service, setService] = useKept('traffic-service');
   const path = `traffic?service=${encodeURIComponent(service)}`;
   const { value: traffic, error } = usePoll(path, 5_000, () => request<Traffic>(path));
   const names = snapshot.status.services.map(({ name }) => name);
@@ -30,7 +30,7 @@ export function TrafficView({ snapshot }: ViewProps): VNode {
       </Card>
       {traffic && (
         <Card title="Events">
-          <EventList events={traffic.events.slice(-LISTED_EVENTS)} />
+          <EventList traffic={traffic} count={LISTED_EVENTS} />
         </Card>
       )}
     </>

@@ -1,0 +1,43 @@
+/** Derives what the page shows beside the status, and points every recommended command at the application. Pure. */
+import type { App } from '../app/model.ts';
+import { restorableTimes, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import { withTargetFlags } from '../base/advice.ts';
+import { timeText } from '../base/format.ts';
+import type { Problem, Symptom } from '../controller/problems/order-problems.ts';
+import type { Status } from '../platform/status.ts';
+import { routedKey } from '../routing/explain.ts';
+import { stepLength } from '../scaling/canary/verdict.ts';
+import type { Snapshot } from './view.ts';
+
+/** @param app it is undefined while the file cannot be read */
+export function detailsOf(
+  status: Status,
+  app: App | undefined,
+  flags: string,
+): Pick<Snapshot, 'routes' | 'drains' | 'keySources' | 'stepEnds' | 'restore' | 'unsavedKey'> {
+  const { routes = [], services = [] } = app ?? {};
+  const stateful = services.flatMap(({ name, stateful: own }) => (own && app ? [{ name, own, app }] : []));
+  const steps = status.services.flatMap(({ name, rollout }) => {
+    const hold = services.find((one) => one.name === name)?.rollout?.hold;
+    return rollout?.state === 'serving' && hold !== undefined
+      ? [[name, rollout.since + stepLength(rollout.share, hold)] as const]
+      : [];
+  });
+  const { from, until, keyExported } = status.backup ?? {};
+  const times = from === undefined || until === undefined ? undefined : restorableTimes(from, until);
+  return {
+    routes: routes.map(({ host = '', path, service }) => ({ match: `${host}${path}`, service })),
+    drains: Object.fromEntries(stateful.map(({ name, own }) => [name, own.drain])),
+    keySources: Object.fromEntries(
+      stateful.map((one) => [one.name, routedKey(one.app, one.name, '').keySource]),
+    ),
+    stepEnds: Object.fromEntries(steps),
+    restore: times && { from: timeText(times[0]), until: timeText(times[1]) },
+    unsavedKey: keyExported === false ? `${UNSAVED_KEY}. ${saveKeyAdvice(status.name, flags)}` : undefined,
+  };
+}
+
+export function withFlags(problems: readonly Problem[], flags: string): Problem[] {
+  const pointed = (one: Symptom): Symptom => ({ ...one, reason: withTargetFlags(one.reason, flags) });
+  return problems.map((problem) => ({ ...pointed(problem), symptoms: problem.symptoms.map(pointed) }));
+}

@@ -1,0 +1,31 @@
+/** Incidents in the dashboard, on a machine with replication. */
+import { createRequire } from 'node:module';
+import { test } from 'node:test';
+import { S3Server } from '../backup/s3-server.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { fixture } from '../support/programs.ts';
+import { FILES, goThroughIncidents, shopFile } from './incidents.ts';
+
+test('incidents on a machine are handled from the dashboard', async (t) => {
+  await using s3 = await S3Server.start();
+  const file = shopFile({
+    topology: 'replication',
+    s3,
+    web: { run: 'node server.cjs' },
+    notes: { run: `node ${fixture('session/fixtures/notes')}` },
+    driver: createRequire(import.meta.url).resolve('mysql2/promise'),
+    router: { port: 0 },
+  });
+  await using folder = await AppFolder.create(file, { files: FILES, env: s3.env });
+  await folder.must('up', '--detach');
+  await goThroughIncidents(t, {
+    folder,
+    url: (await folder.status()).url ?? '',
+    s3,
+    flags: [],
+    release: ['up', '--detach'],
+    async signal(server, signal) {
+      for (const { id, pid } of folder.processes()) if (id === server) process.kill(pid, signal);
+    },
+  });
+});

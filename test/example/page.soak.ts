@@ -1,0 +1,57 @@
+/** The example's page on a phone, without a connection, and with one member after another. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openPage } from './browser.ts';
+import { exampleApp } from './example-app.ts';
+
+test("the example's page", async (t) => {
+  await using app = await exampleApp();
+  await app.must('up', '--detach');
+  await using opened = await openPage((await app.status()).url ?? '');
+  const { page } = opened;
+  await page.setViewportSize({ width: 390, height: 600 });
+  const logIn = async (name: string): Promise<void> => {
+    await page.getByRole('button', { name }).click();
+    await page.getByRole('button', { name: 'Log in' }).click();
+    await page.locator('#member-view').waitFor();
+  };
+  const fill = async (amount: string): Promise<void> => {
+    await page.getByLabel('To', { exact: true }).fill('alice@example.org');
+    await page.getByLabel('Amount').fill(amount);
+    await page.getByLabel('What for').fill('a secret');
+  };
+  await logIn('Carol');
+  await page.locator('#balance', { hasText: '100.00' }).waitFor();
+
+  await t.test('says in view, and in its own unit, that an amount is too small', async () => {
+    await fill('0');
+    await page.getByRole('button', { name: 'Pay' }).click();
+    const box = await page.getByText('The amount must be from 0.01').boundingBox();
+    assert.ok((await page.evaluate<number>('scrollY')) > 100, 'the form is further down');
+    assert.ok(box !== null && box.y >= 0 && box.y + box.height <= 600, JSON.stringify(box));
+  });
+
+  await t.test('sends a payment once when the connection is back', async () => {
+    await page.context().setOffline(true);
+    await fill('1');
+    await page.getByRole('button', { name: 'Pay' }).click();
+    await page.getByText('The payment is sent when it is back').waitFor();
+    await page.context().setOffline(false);
+    await page.locator('#balance', { hasText: '99.00' }).waitFor();
+    assert.equal(await page.locator('#transfers li').count(), 1);
+  });
+
+  await t.test('shows nothing of a member to the next one', async () => {
+    await fill('2');
+    await page.getByRole('button', { name: 'Log out' }).click();
+    await page.locator('#log-in-view').waitFor();
+    const balance = Promise.withResolvers<void>();
+    await page.route('**/balance', (route) => balance.promise.then(() => route.continue()));
+    await logIn('Bob');
+    const fields = await Promise.all(['#to', '#amount', '#memo'].map((id) => page.inputValue(id)));
+    const shown = [await page.innerText('#balance'), await page.innerText('#transfers')];
+    assert.deepEqual([...fields, ...shown], ['', '', '', '–', '']);
+    balance.resolve();
+    await page.locator('#balance', { hasText: '100.00' }).waitFor();
+  });
+});
