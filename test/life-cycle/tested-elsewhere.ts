@@ -1,6 +1,9 @@
 /** The keys of `holdfast.yaml` that no application here has, by a test that has them. A new key belongs in `applications.ts`. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'machine/sql-proxy.test.ts': ['database.primaryWait', 'services.databaseProxy'],
+  'machine/activity.test.ts': ['database.queryStatistics'],
+  'machine/declared-accounts.test.ts': ['database.accounts'],
+  'kubernetes/database-accounts.soak.ts': ['database.maxStorage'],
   'machine/maintenance.test.ts': ['maintenance'],
   'machine/notifications.soak.ts': ['notify'],
   'backup/restore.test.ts': ['backup.encrypt'],

@@ -123,7 +123,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
   );
   const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
   const migrations = await resolveMigrations(preparation, migratorUrl, replicas);
-  const asMigrator = { ...common, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
+  const asMigrator = { ...common, sqlProxy, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
   const command = await migrationCommand(app, asMigrator, context);
   const migrationSet = migrations?.set.id ?? command?.id;
   const contract = contractOf(preparation, migrations);
