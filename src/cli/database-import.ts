@@ -123,8 +123,9 @@ async function inMaintenance(
     target.notify('maintenance is on');
     return await run();
   } catch (error) {
-    await client.setMaintenance(false).then(
-      () => target.notify('maintenance is turned off again'),
+    // After Ctrl-C, only a second one cuts this short.
+    await switchMaintenance(client, { isOn: false }, { ...target, interrupted: target.hurried }).then(
+      () => target.notify('maintenance is off again'),
       () => target.notify(staysOn(target)),
     );
     throw error;

@@ -72,7 +72,22 @@ describe('notifications on a machine', { concurrency: true }, () => {
     assert.match((await app.must(...advice)).stdout, /s3:\/\/backups\/shop/);
     said.push(await app.run(['logs', 'controller']));
     assert.ok(!JSON.stringify(said).includes(URL_SECRET));
-    if (process.env['SHOW']) console.log(JSON.stringify(receiver.messages, null, 2), said.at(-1)?.stdout);
+  });
+
+  it('tells a failed job and a rollback, each with a command that shows why', async () => {
+    using receiver = await WebhookReceiver.start();
+    await using app = await shop(
+      receiver,
+      `jobs: { report: { service: web, command: 'echo no paper; exit 3', schedule: '@yearly' } }`,
+    );
+    await app.must('up', '--detach');
+    await app.run(['job', 'run', 'report']);
+    await app.edit(JSON.stringify(services.counter), JSON.stringify(services.crashing));
+    await app.run(['up', '--detach']);
+    await until('both are told', WITHIN, async () => receiver.story.length >= 2);
+    assert.deepEqual(receiver.story, ['begin job', 'begin release']);
+    const shown = receiver.messages.map(({ problem }) => app.run(problem?.command.split(' ').slice(1) ?? []));
+    assert.match((await Promise.all(shown)).map(({ stdout }) => stdout).join(''), /no paper[^]*rolled back/);
   });
 
   it('tells a failover, but no switchover, release or restart of everything', async () => {
