@@ -356,13 +356,10 @@ export class MachineMembers {
   }
 }
 
-/** Where the lease tells nothing, a replica's problem is the likely cause. */
+/** A lease may still be blocked from before a restart, so that counts only while a member says so. */
 function whyNoPrimary(lease: DatabaseLease, members: readonly DatabaseMember[]): string | undefined {
-  return (
-    lease.blocked ??
-    outageText(lease, members) ??
-    members.find(({ problem }) => problem !== undefined)?.problem
-  );
+  const problems = members.flatMap(({ problem }) => problem ?? []);
+  return outageText(lease, members) ?? problems.find((problem) => problem === lease.blocked) ?? problems[0];
 }
 
 function isFirstPrimary({ primary, state }: DatabaseLease): boolean {
