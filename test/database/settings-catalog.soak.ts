@@ -15,7 +15,7 @@ import { COMMONLY_TUNED } from './commonly-tuned.ts';
 import { ALL_SERIES, InstalledMariadb } from '../support/installed-mariadb.ts';
 
 /** The variables that have a global value, and can be set in some way. */
-const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed
+const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed, VARIABLE_TYPE AS type
   FROM information_schema.SYSTEM_VARIABLES
   WHERE VARIABLE_SCOPE <> 'SESSION ONLY' AND (READ_ONLY = 'NO' OR COMMAND_LINE_ARGUMENT IS NOT NULL) ORDER BY 1`;
 
@@ -26,10 +26,12 @@ for (const series of ALL_SERIES)
     const environment = { searchPath: installed.path, scratch: scratch.path };
     const server = { data: join(scratch.path, 'data'), options: '', isDisposable: true };
     await mkdir(server.data);
+    const booleans = new Set<unknown>();
     const allowed = await withTemporaryServer(server, environment, t.signal, async ({ session }) => {
       const rows = (await session.rows(SETTABLE)).filter(
         ({ name }) => nameRefusal(String(name), false) === undefined,
       );
+      for (const { name, type } of rows) if (type === 'BOOLEAN') booleans.add(name);
       const dynamic = rows.filter(({ name }) => !needsRestart(String(name)));
       assert.deepEqual(
         dynamic.filter(({ fixed }) => fixed === 'YES').map(({ name }) => name),
@@ -56,7 +58,7 @@ for (const series of ALL_SERIES)
     assert.deepEqual(refusedSettings({ database: { settings: COMMONLY_TUNED } }), []);
     await check(COMMONLY_TUNED);
     // A switch may need more than an empty server has only when it is turned on.
-    const switches = allowed.filter(([name, value]) => /^(?:ON|OFF)$/.test(value) && !needsRestart(name));
+    const switches = allowed.filter(([name]) => booleans.has(name) && !needsRestart(name));
     await check(Object.fromEntries(switches.map(([name, value]) => [name, value === 'ON' ? 'OFF' : 'ON'])));
     t.diagnostic(`${allowed.length} variables, of which ${switches.length} switches were flipped`);
 

@@ -14,7 +14,7 @@ import { ReplicatedApp } from './support/replicated-app.ts';
 const NAMESPACE = 'accounts';
 const DATABASE = {
   storage: '1Gi',
-  maxStorage: '1536Mi',
+  maxStorage: '2Gi',
   settings: { slow_query_log: true, long_query_time: 0.2, max_connections: 40 },
   accounts: { analyst: { access: 'read', timeLimit: '1s' }, support: { access: 'write' } },
 };
@@ -113,17 +113,26 @@ describe('the accounts and the volumes of a database on a cluster', () => {
 
   it('grows a volume that fills up, to the limit and without a restart', async () => {
     const [{ metadata } = assert.fail('there is no pod')] = await app.pods();
-    const fill = (command: string): Promise<string> =>
-      kubectl('exec', metadata.name, '--', 'sh', '-c', command);
-    await fill(
-      'cd /var/lib/holdfast && fallocate -l $(df --output=size,used . | awk "NR == 2 { print int(\\$1 * 0.78 - \\$2) }")K filler',
-    );
-    await untilSizes('1536Mi');
-    await fill('cd /var/lib/holdfast && fallocate -l 500M more');
+    const inPod = (command: string): Promise<string> =>
+      kubectl('exec', metadata.name, '--', 'sh', '-c', `cd /var/lib/holdfast && ${command}`);
+    const fillTo = async (share: number): Promise<void> => {
+      const [size = 0, used = 0] = (await inPod('df --output=size,used . | tail -1'))
+        .trim()
+        .split(/\s+/)
+        .map(Number);
+      await inPod(`fallocate -l ${Math.round(size * share - used)}K filler-${share}`);
+    };
+    await fillTo(0.78);
+    await untilSizes('2Gi');
+    await fillTo(0.85);
     await app.until('the App warns at the limit', async () =>
-      /its volume is \d+ % full/.test(await kubectl('get', 'app', 'ledger', '-o', 'json')),
+      /its volume is 8\d % full/.test(await kubectl('get', 'app', 'ledger', '-o', 'json')),
     );
-    await fill('rm /var/lib/holdfast/more /var/lib/holdfast/filler');
+    await inPod('rm filler-*');
+    assert.equal(
+      (await kubectl('get', 'pvc', '-o', 'jsonpath={.items[*].spec.resources.requests.storage}')).trim(),
+      '2Gi',
+    );
     assert.equal((await app.pods())[0]?.metadata.uid, metadata.uid);
     assert.equal(
       (await app.conditions()).find(({ type }) => type === 'VolumeAsWanted'),
@@ -133,7 +142,7 @@ describe('the accounts and the volumes of a database on a cluster', () => {
 
   it('gives new servers the grown size, and keeps the tunnel working through a change of the primary', async () => {
     await app.become({ ...DATABASE, topology: 'replication', instances: 2 });
-    await untilSizes('1536Mi 1536Mi');
+    await untilSizes('2Gi 2Gi');
     await reads('SELECT @@hostname, id FROM written', /^ledger-database-0\t7$/);
     await using replica = await tunnel(folder, '--login', 'analyst', '--read', ...flags);
     assert.equal(await replica.sql('SELECT @@hostname'), 'ledger-database-1');

@@ -49,15 +49,22 @@ const consequences =
 /** Explains an unexpected exit, and quotes the most relevant line of the log. */
 export function diagnose({ code, signal, log, wasKilled }: ServerExit): string {
   const how = signal === null ? `MariaDB exited with code ${code ?? 0}` : `MariaDB was killed by ${signal}`;
-  const errors = errorsOf(log);
-  for (const [pattern, sentence] of causes) {
-    const line = errors.find((error) => pattern.test(error));
-    if (line !== undefined) return `${how}: ${sentence} (error log: ${line})`;
-  }
+  const [cause, errors] = [knownCause(log), errorsOf(log)];
+  if (cause !== undefined) return `${how}: ${cause}`;
   if (errors[0] !== undefined) return `${how} (error log: ${errors[0]})`;
   if (signal !== 'SIGKILL') return how;
   if (wasKilled === true) return 'MariaDB was killed by its agent';
   return `${how}: the usual cause is the container's memory limit; give the database more memory`;
+}
+
+/** Returns what is wrong and what to do, with the line that shows it, if the server's log has a known cause. */
+export function knownCause(log: string): string | undefined {
+  const errors = errorsOf(log);
+  for (const [pattern, sentence] of causes) {
+    const line = errors.find((error) => pattern.test(error));
+    if (line !== undefined) return `${sentence} (error log: ${line})`;
+  }
+  return undefined;
 }
 
 function errorsOf(log: string): string[] {

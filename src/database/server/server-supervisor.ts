@@ -22,6 +22,7 @@ import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { timedQuery } from '../timed-query.ts';
 import { connectionWarning, countByUserFrom, IS_FULL } from './connection-warning.ts';
+import { knownCause } from './diagnosis.ts';
 import {
   hostsOf,
   limitedAccounts,
@@ -38,6 +39,7 @@ import { OWN_SESSION } from './server-session.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { ServerVersion } from './server-version.ts';
 import { ServerWatch } from './server-watch.ts';
+import { ToolFailure } from './tools.ts';
 
 export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;
@@ -127,7 +129,9 @@ export class ServerSupervisor {
       this.#failedStart = undefined;
     } catch (error) {
       const failures = (this.#failedStart?.failures ?? 0) + 1;
-      this.#failedStart = { exitedAt: clock(), failures, exit: messageOf(error) };
+      // The last lines of a recovery that has failed are only consequences.
+      const cause = error instanceof ToolFailure ? knownCause(error.stderr) : undefined;
+      this.#failedStart = { exitedAt: clock(), failures, exit: cause ?? messageOf(error) };
       throw error;
     } finally {
       this.#starting = undefined;
