@@ -37,7 +37,7 @@ import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
-import { sqlProxy } from './sql-proxy.ts';
+import { queryStatistics, sqlProxy } from './sql-proxy.ts';
 import { tables } from './tables.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
@@ -56,6 +56,7 @@ const benches: Readonly<Record<string, Bench>> = {
   routing,
   session,
   'sql-proxy': sqlProxy,
+  'query-statistics': queryStatistics,
   handoff,
   size,
   tables,

@@ -60,16 +60,55 @@ export const sqlProxy: Bench = {
   },
 };
 
+/** The same proxy takes turns with and without `database.queryStatistics`. */
+export const queryStatistics: Bench = {
+  title: 'sysbench through the SQL proxy, with and without its statistics',
+  async run(progress) {
+    await using app = await AppFolder.create(fileOf('single'));
+    await app.must('up', '--detach');
+    const migrator = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+    await sysbench(migrator, ['oltp_read_write', TABLE, 'prepare']);
+    const url = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
+    const workloads = ['oltp_point_select', 'oltp_read_write'].flatMap((script) =>
+      [1, 16].map((threads) => ({ script, threads, peer: [] as number[], own: [] as number[] })),
+    );
+    for (let turn = 0; turn < 2 * TURNS; turn += 1) {
+      // The order changes with each pair, which cancels a drift of the machine's speed.
+      const side = turn % 4 === 0 || turn % 4 === 3 ? 'own' : 'peer';
+      await app.write('holdfast.yaml', fileOf(`single, queryStatistics: ${side === 'own'}`));
+      await app.must('up', '--detach');
+      for (const workload of workloads) {
+        // Text statements are the costlier kind, because each has its own values.
+        const args = [workload.script, TABLE, '--db-ps-mode=disable', `--threads=${workload.threads}`];
+        workload[side].push(microsecondsOf(await sysbench(url, [...args, `--time=${SECONDS}`, 'run'])));
+      }
+      progress(`turn ${turn + 1} of ${2 * TURNS}`);
+    }
+    return workloads.map(({ script, threads, own, peer }) => ({
+      name: `query-statistics.${script.replace('oltp_', '').replace('_', '-')}.${threads}`,
+      value: median(own),
+      unit: 'µs',
+      peer: median(peer),
+      goal: median(peer) / 0.97,
+      about: `${spread(own)} turns of ${SECONDS} s; without the statistics ${spread(peer)}`,
+    }));
+  },
+};
+
+function fileOf(database: string): string {
+  return `name: shop
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+database: { topology: ${database}, memory: 256Mi }
+`;
+}
+
 async function measure(
   topology: string,
   workloads: readonly Workload[],
   progress: (text: string) => void,
 ): Promise<Measurement[]> {
-  await using app = await AppFolder.create(`name: shop
-services:
-  web: { run: "${services.counter}", instances: { min: 1 } }
-database: { topology: ${topology}, memory: 256Mi }
-`);
+  await using app = await AppFolder.create(fileOf(topology));
   await app.must('up', '--detach');
   if (topology !== 'single') await untilRedundant(app);
   const url = async (...args: string[]): Promise<string> => (await app.must(...args)).stdout.trim();

@@ -4,13 +4,8 @@ import { counted, duration, printable, timeText } from '../base/format.ts';
 import { sleep } from '../base/sleep.ts';
 import { connectActivity } from '../client/connect.ts';
 import { changeText, rowsText, shortDuration } from '../client/database/activity-text.ts';
-import {
-  killConnection,
-  queriesOf,
-  topOf,
-  type Top,
-  type TopConnection,
-} from '../client/database/activity.ts';
+import { queriesOf, topOf, type Top, type TopConnection } from '../client/database/activity.ts';
+import { killOperation } from '../client/operations.ts';
 import { targetFlags } from '../client/problems.ts';
 import type { PlanStep } from '../database/activity/query-figures.ts';
 import { changedQueries, type QueryRanking, type RankedQuery } from '../database/activity/query-ranking.ts';
@@ -98,7 +93,7 @@ export async function databaseKill(
   options: CommonOptions,
   context: CommandContext,
 ): Promise<number> {
-  const killed = await killConnection(await connectActivity(targetOf(options, context)), id);
+  const killed = await killOperation(id).run(undefined, targetOf(options, context));
   const later = `It keeps its locks until then; see: holdfast database top${targetFlags(options)}`;
   const outcomes = {
     ended: 'has ended, and what it had not committed is rolled back.',

@@ -53,7 +53,11 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
     passwords: (user) => accounts().hashes.get(user) ?? [],
     isEncrypted: false,
     primaryWait: () => target.primaryWait,
-    statistics: { version: '', report: (service, report) => queries.add(service, report, Date.now()) },
+    statistics: {
+      isOn: () => target.queryStatistics !== false,
+      version: '',
+      report: (service, report) => queries.add(service, report, Date.now()),
+    },
     clock,
     log,
   });

@@ -32,6 +32,8 @@ export const services = {
   accountant: command('accountant'),
   /** Logs in to its database for each request, and writes a row of the table `visit`. */
   visitors: command('visitors'),
+  /** Looks orders up, runs any statement, and migrates. */
+  querying: command('querying'),
   /** An Express application with a log-in. */
   expressShop: command('express-shop'),
   /** Has its users' sessions in its memory; `POST /session` logs in, all else is 401 without that. */

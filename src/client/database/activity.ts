@@ -1,5 +1,6 @@
 /** Shows and ends what the database does now, and ranks its statements over time. */
 import type { App, ManagedDatabase } from '../../app/model.ts';
+import { hasSqlProxy } from '../../app/service-access.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { ServerConnection } from '../../database/activity/connections.ts';
@@ -20,6 +21,18 @@ export function managedDatabase({ database }: App): ManagedDatabase {
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   return database;
+}
+
+/** @throws UserError if the file turns the statistics off */
+export function requireStatistics(app: App): void {
+  if (managedDatabase(app).queryStatistics === false)
+    throw new UserError(
+      'no statements are recorded; remove database.queryStatistics: false from holdfast.yaml',
+    );
+  if (!app.services.some((service) => hasSqlProxy(app, service)))
+    throw new UserError(
+      'no statements are recorded, because no service connects through the SQL proxy (databaseProxy)',
+    );
 }
 
 export interface ActiveServer extends ServerActivity {

@@ -13,7 +13,7 @@ import { accountsSecret } from '../../platform/kubernetes/objects/database-objec
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../app-client.ts';
-import { managedDatabase, type ActivityAccess } from '../database/activity.ts';
+import { managedDatabase, requireStatistics, type ActivityAccess } from '../database/activity.ts';
 import { readApp } from './app-access.ts';
 import { listPods } from './app-pods.ts';
 import { statusOfApp } from './app-status.ts';
@@ -48,6 +48,7 @@ export async function clusterActivity(target: Target): Promise<ActivityAccess> {
       return (host) => names.get(host.replace(/:\d+$/, ''));
     },
     async queries(request) {
+      requireStatistics(appFromData((await readApp(app.client, app.ref)).spec));
       const agents = (await agentsOf(app, target)).map(({ within }) => within(TIMEOUT.read));
       const starts = await Promise.allSettled(
         agents.map(async (agent) => ({ agent, since: await agent.recordsSince() })),

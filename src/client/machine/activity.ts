@@ -1,7 +1,7 @@
 /** Reaches what the database does on this machine: the servers through their sockets, and the statistics in the SQL proxy. */
 import { join } from 'node:path';
 import { loadApp } from '../../app/load.ts';
-import { UserError } from '../../base/errors.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { Account } from '../../database/accounts.ts';
 import { schemaChangedAt, serverActivity } from '../../database/activity/server-activity.ts';
 import { parseAccounts, readAccountFiles } from '../../database/agent/account-files.ts';
@@ -13,7 +13,7 @@ import { ownRunningProcesses } from '../../platform/machine/processes/own-proces
 import { DATABASE, isDatabaseServer, SQL_PROXY } from '../../platform/machine/processes/process-record.ts';
 import { leaseFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
-import { managedDatabase, type ActivityAccess } from '../database/activity.ts';
+import { managedDatabase, requireStatistics, type ActivityAccess } from '../database/activity.ts';
 import { findAppFolder, notRunning } from './app-folder.ts';
 
 export async function machineActivity(target: Target): Promise<ActivityAccess> {
@@ -51,11 +51,11 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
       return (host) => byPort[host.split(':').at(-1) ?? ''];
     },
     async queries(request) {
-      const database = await name();
+      const { app } = await loadApp(target.app, target.cwd);
+      requireStatistics(app);
+      const database = managedDatabase(app).name;
       if (!(await running()).some(({ id }) => id === SQL_PROXY))
-        throw new UserError(
-          'no statements are recorded, because no service connects through the SQL proxy (databaseProxy)',
-        );
+        throw new OperationError('the SQL proxy is not running; see: holdfast status');
       return proxy.queries(
         request,
         await schemaChangedAt(serverPaths(memberFolder(state, await primary())).data, database),

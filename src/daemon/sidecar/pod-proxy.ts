@@ -17,7 +17,7 @@ const clock = (): number => performance.now();
 
 /** Listens until the signal is aborted. */
 export async function serveSqlProxy(
-  { direct, anyAgent, primaryWait, service, revision }: SqlProxySettings,
+  { direct, anyAgent, primaryWait, service, revision, hasStatistics }: SqlProxySettings,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
@@ -37,6 +37,7 @@ export async function serveSqlProxy(
     isEncrypted: true,
     primaryWait: () => primaryWait,
     statistics: {
+      isOn: () => hasStatistics,
       version: revision.slice(0, VERSION_LENGTH),
       report: (_, report) =>
         sendReport(

@@ -29,3 +29,23 @@ test('no value is shown, whatever precedes it and wherever the statement is trun
     }),
   );
 });
+
+test('lists, rows, signs and savepoints do not make shapes of their own, but names do', () => {
+  const cases = {
+    "INSERT INTO t1 (a, b) VALUES (1, NOW()), (-2, 'x'), (3, NULL) ON DUPLICATE KEY UPDATE b = VALUES(b)":
+      'INSERT INTO t1 (a, b) VALUES (...) ON DUPLICATE KEY UPDATE b = VALUES(b)',
+    "INSERT INTO t VALUES (1, 'a'), (2, 'cut off": 'INSERT INTO t VALUES (...)',
+    'SELECT `2fa`, t0.c1 FROM größe2 t0 WHERE a IN (7) AND b = -.5e3':
+      'SELECT `2fa`, t0.c1 FROM größe2 t0 WHERE a IN (?, ...) AND b = ?',
+    'RELEASE SAVEPOINT `s140_x12`': 'RELEASE SAVEPOINT ?',
+  };
+  for (const [sql, shape] of Object.entries(cases)) assert.equal(statementShape(sql), shape);
+});
+
+test("quotes are read as the session's sql_mode says", () => {
+  const sql = String.raw`SELECT "name" FROM t WHERE a = 'C:\' AND b = 'hunter'`;
+  assert.equal(
+    statementShape(sql, { hasEscapes: false, hasAnsiQuotes: true }),
+    'SELECT "name" FROM t WHERE a = ? AND b = ?',
+  );
+});

@@ -3,6 +3,7 @@ import { withLockRetries } from '../activity/lock-retry.ts';
 import { textOf, type ClientCommand } from './command-flight.ts';
 import { command, COMMAND } from './protocol/packets.ts';
 import { masked } from './state/mask.ts';
+import type { SessionState } from './state/session-state.ts';
 import { isDml } from './state/statement-traits.ts';
 
 /** They need an exclusive lock on a table that exists, return no rows, and have done nothing if they time out. */
@@ -11,12 +12,11 @@ const LOCKS_TABLE =
 const IS_EXCLUDED = /\b(?:nowait|wait\s+\d+|(?:analyze|check|optimize|repair)\s+partition)\b/i;
 
 /** Returns the command to send instead, if it has such a statement. */
-export function withSchemaChangeRetries(sent: ClientCommand, hasEscapes: boolean): ClientCommand | undefined {
-  const { traits, statement, isWhole } = sent;
-  if (traits === undefined || traits.statements.every(isDml) || !isWhole) return undefined;
-  if (statement?.hasParameters === true) return undefined;
+export function withSchemaChangeRetries(sent: ClientCommand, state: SessionState): ClientCommand | undefined {
+  const { traits, statement } = sent;
+  if (traits === undefined || traits.statements.every(isDml) || !isRewritable(sent, state)) return undefined;
   const sql = statement?.sql ?? textOf(sent);
-  const pieces = [...masked(sql, hasEscapes).matchAll(/[^;]+/g)].filter(([code]) => /\S/.test(code));
+  const pieces = [...masked(sql, state.hasEscapes).matchAll(/[^;]+/g)].filter(([code]) => /\S/.test(code));
   const isRetried = pieces.map(([code]) => LOCKS_TABLE.test(code) && !IS_EXCLUDED.test(code));
   // The semicolons of a program do not separate statements.
   if (!isRetried.includes(true) || traits.statements.some(({ kind }) => kind === 'program')) return undefined;
@@ -34,4 +34,13 @@ export function withSchemaChangeRetries(sent: ClientCommand, hasEscapes: boolean
     statement: undefined,
     rewritten: command(COMMAND.query, texts.join(';')),
   };
+}
+
+/** With `sql_mode = ORACLE`, programs have another syntax. */
+function isRewritable({ isWhole, statement }: ClientCommand, { journal }: SessionState): boolean {
+  return (
+    isWhole &&
+    statement?.hasParameters !== true &&
+    !journal.entries.some(({ setting }) => /\boracle\b/i.test(setting?.sql ?? ''))
+  );
 }

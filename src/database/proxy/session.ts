@@ -387,7 +387,7 @@ export class Session implements FlightOwner {
 
   #withRetries(command: ClientCommand): ClientCommand {
     if (this.login.user !== migratorUser) return command;
-    return withSchemaChangeRetries(command, this.state.hasEscapes) ?? command;
+    return withSchemaChangeRetries(command, this.state) ?? command;
   }
 
   async #check(server: ServerConnection, reads: Reads): Promise<void> {

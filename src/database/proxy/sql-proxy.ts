@@ -41,7 +41,7 @@ export interface SqlProxyOptions {
   /** Returns how long a connection waits for a server, in ms. */
   readonly primaryWait: () => number;
   /** Without it, no statement is recorded. */
-  readonly statistics?: Pick<RecorderOptions, 'version' | 'report'> | undefined;
+  readonly statistics?: Pick<RecorderOptions, 'version' | 'report'> & { readonly isOn: () => boolean };
   readonly clock: () => number;
   readonly log: Log;
 }
@@ -215,7 +215,8 @@ export class SqlProxy implements SessionHost {
   }
 
   onResponse(session: SessionView, { command, startedAt, hasFailed }: CommandFlight): void {
-    this.recorder?.record(session, command, startedAt, hasFailed);
+    if (this.#options.statistics?.isOn() === true)
+      this.recorder?.record(session, command, startedAt, hasFailed);
   }
 
   onSessionLeft(): void {

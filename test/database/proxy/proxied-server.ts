@@ -1,5 +1,7 @@
 /** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import type { StatementReport } from '../../../src/database/activity/query-figures.ts';
+import { QueryStore } from '../../../src/database/activity/query-store.ts';
 import { connectionOptions } from '../../../src/database/connection-url.ts';
 import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
 import { resumeProcedureSql } from '../../../src/database/proxy/resume-procedure.ts';
@@ -22,6 +24,8 @@ export class ProxiedServer {
     () => ({ port: this.server.port, access: this.#access }),
     () => this.now,
   );
+  readonly queries = new QueryStore(0);
+  hasStatistics = false;
   port = 0;
   /** It is added to the real time, so that a test can let a limit pass. */
   skipped = 0;
@@ -35,7 +39,19 @@ export class ProxiedServer {
       [ACCOUNT, ...testAccounts.services]
         .filter((one) => one.user === user)
         .map(({ password }) => passwordHashes(password));
-    this.proxy = new SqlProxy({ routes, passwords, isEncrypted, primaryWait: () => 600_000, ...shared });
+    const statistics = {
+      isOn: () => this.hasStatistics,
+      version: '1',
+      report: (service: string, report: StatementReport) => this.queries.add(service, report, Date.now()),
+    };
+    this.proxy = new SqlProxy({
+      routes,
+      passwords,
+      isEncrypted,
+      primaryWait: () => 600_000,
+      statistics,
+      ...shared,
+    });
     routes.seed([{ host: '127.0.0.1', port: 0 }]);
   }
 

@@ -120,12 +120,15 @@ function usesPartsTogether(service: Service): boolean {
   return used.includes('DATABASE_HOST') === used.includes('DATABASE_PORT');
 }
 
-/** Returns the sidecar's variable for `database.primaryWait`, if the file sets that. It is part of the revision hash. */
-export function primaryWaitVariable(app: App, service: Service): EnvVar[] {
-  const wait = app.database?.topology === 'external' ? undefined : app.database?.primaryWait;
-  return wait === undefined || !hasSqlProxy(app, service)
-    ? []
-    : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${wait}ms` }];
+/** Returns the sidecar's variables for the proxy's settings that the file has. They are part of the revision hash. */
+export function proxyVariables(app: App, service: Service): EnvVar[] {
+  const { database } = app;
+  if (database === undefined || database.topology === 'external' || !hasSqlProxy(app, service)) return [];
+  const { primaryWait, queryStatistics } = database;
+  return [
+    ...(primaryWait === undefined ? [] : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${primaryWait}ms` }]),
+    ...(queryStatistics === false ? [{ name: 'HOLDFAST_QUERY_STATISTICS', value: 'off' }] : []),
+  ];
 }
 
 /** Returns the templates that use a part of `DATABASE_URL`, which a pod lacks if the database is external. */

@@ -18,7 +18,7 @@ import {
   type DesiredObject,
 } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, selectorOf, CANARY_LABEL, canaryName } from './names.ts';
-import { primaryWaitVariable, serviceEnvironment } from './service-environment.ts';
+import { proxyVariables, serviceEnvironment } from './service-environment.ts';
 import { claimTemplates } from './service-mounts.ts';
 import { instancePod, type InstancePodInput } from './service-pod.ts';
 import { isSqlProxy } from './sidecar.ts';
@@ -57,7 +57,7 @@ const WORKER_MIN_READY_SECONDS = 1;
  * from other values: pods that lack them get them with the service's next change.
  */
 export function revisionHashOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
-  const variables = [...serviceEnvironment(app, service), ...primaryWaitVariable(app, service)];
+  const variables = [...serviceEnvironment(app, service), ...proxyVariables(app, service)];
   return kubernetesRevisionHash(service, variables, revision);
 }
 

@@ -12,7 +12,7 @@ import { ANNOTATIONS, namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } f
 import {
   accountKey,
   databaseUrl,
-  primaryWaitVariable,
+  proxyVariables,
   SESSION_TOKEN_FILE,
   SESSION_TOKEN_FOLDER,
 } from './service-environment.ts';
@@ -107,7 +107,7 @@ function proxyPart(app: App, service: Service, env: readonly EnvVar[] = []): Sid
     env: [
       databaseUrl(app, accountKey(service)),
       { name: 'HOLDFAST_AGENTS', value: namesOf(app.name).agents },
-      ...primaryWaitVariable(app, service),
+      ...proxyVariables(app, service),
       { name: 'HOLDFAST_STATEMENTS_OF', value: service.name },
       ...env,
     ],

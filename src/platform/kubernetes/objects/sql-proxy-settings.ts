@@ -19,6 +19,7 @@ export interface SqlProxySettings {
   /** The pod's service and revision hash. A job or a command has no revision. */
   readonly service: string;
   readonly revision: string;
+  readonly hasStatistics: boolean;
 }
 
 /** @throws UserError that names the missing variable */
@@ -28,6 +29,7 @@ export function sqlProxySettings(env: Environment): SqlProxySettings {
     anyAgent: textIn(env, 'HOLDFAST_AGENTS'),
     primaryWait: durationIn(env, 'HOLDFAST_PRIMARY_WAIT', `${PRIMARY_WAIT}ms`),
     service: env['HOLDFAST_STATEMENTS_OF'] ?? 'unknown',
+    hasStatistics: env['HOLDFAST_QUERY_STATISTICS'] !== 'off',
     revision: env['HOLDFAST_REVISION'] ?? '',
   };
 }

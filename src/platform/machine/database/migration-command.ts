@@ -59,8 +59,16 @@ export async function migrationCommand(
   const service = app.services.find((candidate) => candidate.name === name);
   const { databaseUrl: url } = endpoints;
   if (run === undefined || service === undefined || url === undefined) return undefined;
-  const env = { ...(await serviceEnvironment(app, service, endpoints, context)).all, INSTANCE: MIGRATIONS };
-  const entries = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const environment = async (given: Endpoints): Promise<Record<string, string>> => ({
+    ...(await serviceEnvironment(app, service, given, context)).all,
+    INSTANCE: MIGRATIONS,
+  });
+  // The proxy's address is left out of the hash, so that the command does not run again for it.
+  const [env, direct] = [
+    await environment(endpoints),
+    await environment({ ...endpoints, sqlProxy: undefined }),
+  ];
+  const entries = Object.entries(direct).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const id = shortDigest(
     JSON.stringify([run, entries, ...(service.workingDir === undefined ? [] : [service.workingDir])]),
   );

@@ -1,0 +1,115 @@
+/** What the SQL proxy finds out about statements, and how it retries a migration's schema changes, with a real server. */
+import assert from 'node:assert/strict';
+import { after, before, test, type TestContext } from 'node:test';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { rankQueries } from '../../../src/database/activity/query-ranking.ts';
+import { until } from '../command.ts';
+import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
+
+let proxied: ProxiedServer;
+before(async () => {
+  proxied = await ProxiedServer.start();
+  proxied.hasStatistics = true;
+  await proxied.admin
+    .query(`USE app; CREATE TABLE t (id INT PRIMARY KEY, größe INT, KEY größe (größe)); CREATE TABLE calls (id INT);
+    INSERT INTO t SELECT seq, seq % 10 FROM seq_1_to_1000;
+    CREATE FUNCTION counted() RETURNS INT DETERMINISTIC BEGIN INSERT INTO calls VALUES (1); RETURN 1; END`);
+});
+after(() => proxied.close());
+
+async function open(t: TestContext, options: object = {}): Promise<Connection> {
+  const connection = await createConnection({
+    ...ACCOUNT,
+    host: '127.0.0.1',
+    port: proxied.port,
+    database: 'app',
+    ...options,
+  });
+  t.after(() => connection.destroy());
+  return connection;
+}
+
+async function value(connection: Connection, sql: string): Promise<unknown> {
+  return Object.values((await connection.query<RowDataPacket[]>(sql))[0][0] ?? {})[0];
+}
+
+async function examined(statement: string, run: () => Promise<unknown>) {
+  const find = () =>
+    rankQueries(
+      proxied.queries,
+      { span: 1e9, limit: 99 },
+      { now: Date.now(), schemaChangedAt: 0 },
+    ).queries.find((one) => one.statement === statement && one.plan);
+  await until(
+    statement,
+    async () => (await run(), await proxied.proxy.recorder?.flush(), find() !== undefined),
+  );
+  const { plan, rowsExamined, isEstimated } = find() ?? assert.fail();
+  return [plan?.[0]?.key, rowsExamined, isEstimated];
+}
+
+test('text and prepared statements get their plan and their rows, and nothing runs twice that has an effect', async (t) => {
+  const client = await open(t);
+  await client.query("SET sql_mode = 'ANSI_QUOTES'");
+  assert.deepEqual(
+    await examined('SELECT "id" FROM t WHERE id + ? > ? LIMIT ?', () =>
+      client.query('SELECT "id" FROM t WHERE id + 0 > 0 LIMIT 3'),
+    ),
+    ['größe', 3, false],
+  );
+  assert.deepEqual(
+    await examined('SELECT id FROM t WHERE größe = ?', () =>
+      client.execute('SELECT id FROM t WHERE größe = ?', [4]),
+    ),
+    ['größe', 100, false],
+  );
+  assert.deepEqual(
+    await examined('UPDATE t SET größe = ? WHERE id = ?', () =>
+      client.execute('UPDATE t SET größe = ? WHERE id = ?', [1, 1]),
+    ),
+    ['PRIMARY', 1, true],
+  );
+
+  // Each is sent for as long as it takes to examine a later statement.
+  let calls = 0;
+  await examined('SELECT MAX(id) + ? FROM t', async () => {
+    for (const sql of [
+      'SELECT id FROM t WHERE id = counted()',
+      'UPDATE t SET größe = 1 WHERE id = counted()',
+    ]) {
+      const before = Number(await value(client, 'SELECT COUNT(*) + @@read_only FROM calls'));
+      await client.query('BEGIN');
+      await client.query(sql);
+      calls += Number(await value(client, 'SELECT COUNT(*) + @@read_only FROM calls')) - before;
+      await client.query('COMMIT');
+    }
+    await client.query('SELECT MAX(id) + 1 FROM t');
+  });
+  assert.equal(await value(client, 'SELECT COUNT(*) + @@read_only FROM calls'), calls);
+});
+
+test("a blocked schema change lets readers through, keeps the session's own limit, and leaves no setting", async (t) => {
+  const [holder, migrator, reader] = [
+    await open(t),
+    await open(t, { multipleStatements: true }),
+    await open(t),
+  ];
+  await holder.query('BEGIN');
+  await holder.query('SELECT id FROM t LIMIT 1');
+  await migrator.query('SET lock_wait_timeout = 1');
+  await assert.rejects(migrator.execute('ALTER TABLE t ADD a INT'), { errno: 1205 });
+  await migrator.query('SET lock_wait_timeout = 3600');
+  const changed = migrator.query(
+    "DO 1; ALTER TABLE t ADD a VARCHAR(9) DEFAULT 'ü;''' -- the end\n; SELECT a FROM t LIMIT 1;",
+  );
+  await until('it waits', async () =>
+    (await proxied.running()).some(({ info }) => info?.includes('ALTER TABLE t ADD a VARCHAR')),
+  );
+  assert.equal(await value(reader, 'SELECT COUNT(*) FROM t'), 1_000);
+  await holder.query('COMMIT');
+  assert.deepEqual(((await changed)[0] as unknown[]).at(-1), [{ a: "ü;'" }]);
+  assert.equal(await value(migrator, 'SELECT @@lock_wait_timeout'), 3_600);
+  await assert.rejects(migrator.query('ALTER TABLE t ADD a INT'), { errno: 1060 });
+  await migrator.query('SET sql_mode = ORACLE');
+  await migrator.query('ALTER TABLE t DROP a');
+});

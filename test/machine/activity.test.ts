@@ -1,0 +1,68 @@
+/** `database top`, `kill` and `queries` on a machine. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { createConnection } from 'mysql2/promise';
+import { until } from '../database/command.ts';
+import {
+  blockerIsShownAndEnded,
+  droppedIndexIsTraced,
+  shopFile,
+  slowCanaryNamesItsStatement,
+  type Shop,
+} from '../support/activity.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { untilRedundant } from '../support/database-sql.ts';
+import { services } from '../support/services.ts';
+import { soak } from '../support/soak.ts';
+import { urlOf } from './database.ts';
+
+const PROCESS = { run: services.querying, command: services.querying };
+
+async function started(t: TestContext, topology: string): Promise<[AppFolder, Shop]> {
+  const app = await AppFolder.create(shopFile(topology, PROCESS));
+  t.after(() => app.dispose());
+  await app.must('up', '--detach');
+  if (topology !== 'single') await untilRedundant(app);
+  const shop: Shop = {
+    url: `http://127.0.0.1:${await app.routerPort()}`,
+    run: (...words) => app.run(words, 300_000),
+    release: (release) =>
+      app.write('holdfast.yaml', shopFile(topology, PROCESS, release)).then(() => shop.run('up', '--detach')),
+    show: (text) => void (process.env['SHOW_OUTPUT'] && console.log(text)),
+  };
+  return [app, shop];
+}
+
+test('a blocker is shown and ended, and a dropped index is traced to its statement', async (t) => {
+  const [, shop] = await started(t, 'single');
+  await blockerIsShownAndEnded(shop);
+  await droppedIndexIsTraced(shop);
+});
+
+soak(
+  'the same with replication, where a switchover, a backup and a canary name their causes too',
+  async (t) => {
+    const [app, shop] = await started(t, 'replication');
+    await blockerIsShownAndEnded(shop);
+    await droppedIndexIsTraced(shop);
+
+    const holder = (await createConnection(await urlOf(app, 'web'))).on('error', () => undefined);
+    t.after(() => holder.destroy());
+    await holder.query('LOCK TABLES orders WRITE');
+    const switchover = app.start(['database', 'switchover']);
+    await until(
+      () => switchover.output(),
+      () => switchover.output().includes(`connection ${holder.threadId} of`),
+    );
+    await app.must('database', 'kill', String(holder.threadId));
+    assert.equal((await switchover.result).code, 0);
+    await slowCanaryNamesItsStatement(shop);
+  },
+);
+
+soak('the same with Galera', async (t) => {
+  const [app, shop] = await started(t, 'galera');
+  await blockerIsShownAndEnded(shop);
+  await droppedIndexIsTraced(shop, { waits: false });
+  await app.must('database', 'verify');
+});
