@@ -32,7 +32,7 @@ export class MigrationRefused extends InvalidMigrations {
  * Transient errors: lock wait timeout, deadlock, server shutdown, interrupted statement, killed connection, too many
  * connections, and a Galera node outside its cluster.
  */
-const transientErrors = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
+const transientErrors = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1226, 1047]);
 const forbiddenByOption = 1290;
 
 /** The server rejected a statement. The earlier statements are applied and recorded in the journal. */

@@ -1088,6 +1088,9 @@ spec:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
                       description: How long a statement waits in the SQL proxy while there is no primary, by default 30s.
+                    queryStatistics:
+                      type: boolean
+                      description: Whether the SQL proxy counts and explains statements for `holdfast database queries`; by default it does.
                     verify:
                       type: string
                       pattern: ^(never|@[a-z]+|\S+([ \t]+\S+){4})$

@@ -99,7 +99,7 @@ export function ownerOf({
   if (user === adminUser) return { owner: /^backup\b/i.test(sql) ? 'backup' : 'holdfast', isInternal: true };
   if (/^(?:system user|event_scheduler|holdfast-replica-.*|holdfast-heartbeat)$/.test(user))
     return { owner: user === 'event_scheduler' ? 'holdfast' : 'replication', isInternal: true };
-  return { owner: serviceOf(user).replace(/^holdfast-(?:account-)?/, ''), isInternal: false };
+  return { owner: serviceOf(user).replace(/^holdfast-(?:reader-|writer-)?/, ''), isInternal: false };
 }
 
 function metadataWait(

@@ -31,7 +31,7 @@ const ACCOUNT_FILTER = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sle
 
 const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM information_schema.GLOBAL_STATUS
   WHERE variable_name IN
-    ('QUESTIONS', 'COM_COMMIT', 'INNODB_ROW_LOCK_TIME', 'CONNECTION_ERRORS_MAX_CONNECTIONS')
+    ('QUESTIONS', 'COM_COMMIT', 'INNODB_ROW_LOCK_TIME', 'CONNECTION_ERRORS_MAX_CONNECTIONS', 'ABORTED_CONNECTS')
   UNION ALL SELECT 'max_connections', @@max_connections`;
 
 /** The driver returns a DECIMAL as a string. */
@@ -88,13 +88,15 @@ export class DatabaseWatch {
   async #counters(): Promise<ServerCounters | undefined> {
     const rows = await this.#query<{ name: string; value: string }>(COUNTERS);
     const values = new Map(rows?.map(({ name, value }) => [name.toLowerCase(), Number(value)]));
+    // A managed server limits each account, and counts those refusals only as aborted logins.
+    const refusals = this.#accounts === undefined ? 'connection_errors_max_connections' : 'aborted_connects';
     return (
       rows && {
         at: performance.now(),
         statements: values.get('questions') ?? 0,
         commits: values.get('com_commit') ?? 0,
         lockWaits: values.get('innodb_row_lock_time') ?? 0,
-        refused: values.get('connection_errors_max_connections') ?? 0,
+        refused: values.get(refusals) ?? 0,
         mostConnections: values.get('max_connections') ?? 0,
       }
     );
