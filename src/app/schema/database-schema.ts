@@ -88,9 +88,7 @@ export const database = group('topology and more', {
   queryStatistics: z
     .boolean({ error: 'true or false' })
     .optional()
-    .describe(
-      'Whether the SQL proxy counts and explains statements for `holdfast database queries`; by default it does.',
-    ),
+    .describe('Whether the SQL proxy counts statements for `holdfast database queries`. By default it does.'),
   verify: cronScheduleOrNever('a cron schedule in UTC such as "0 3 * * 0", or never')
     .optional()
     .describe(
