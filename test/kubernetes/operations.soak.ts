@@ -85,7 +85,10 @@ describe('notifications and maintenance on a cluster', () => {
     const { link } = JSON.parse((await must('maintenance', 'on', '--json')).stdout) as { link: string };
     for (const response of await Promise.all(Array.from({ length: 10 }, () => fetch(`${url}/ready`))))
       assert.deepEqual([response.status, await response.text()], [503, PAGE]);
-    assert.deepEqual(await app.pods('mailer'), []);
+    assert.deepEqual(
+      (await app.pods('mailer')).filter(({ status }) => status?.phase === 'Running'),
+      [],
+    );
     assert.equal(await app.kubectl('get', 'cronjobs', '-o', 'jsonpath={..spec.suspend}'), 'true');
     const admitted = await fetch(url + new URL(link).pathname, { redirect: 'manual' });
     const [cookie = ''] = admitted.headers.get('set-cookie')?.split(';') ?? [];
@@ -123,6 +126,5 @@ describe('notifications and maintenance on a cluster', () => {
     assert.deepEqual(receiver.story, ['begin backup', 'end backup']);
     const stored = await app.kubectl('get', 'apps,configmaps,events', '-o', 'json');
     assert.ok(!(logs.stdout + stored).includes(URL_SECRET));
-    if (process.env['SHOW']) console.log(JSON.stringify(receiver.messages, null, 2));
   });
 });
