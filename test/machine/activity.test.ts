@@ -39,30 +39,44 @@ test('a blocker is shown and ended, and a dropped index is traced to its stateme
   await droppedIndexIsTraced(shop);
 });
 
-soak(
-  'the same with replication, where a switchover, a backup and a canary name their causes too',
-  async (t) => {
-    const [app, shop] = await started(t, 'replication');
-    await blockerIsShownAndEnded(shop);
-    await droppedIndexIsTraced(shop);
+soak('the same with replication, where a switchover and a canary name their causes too', async (t) => {
+  const [app, shop] = await started(t, 'replication');
+  await blockerIsShownAndEnded(shop);
+  await droppedIndexIsTraced(shop);
 
-    const holder = (await createConnection(await urlOf(app, 'web'))).on('error', () => undefined);
-    t.after(() => holder.destroy());
-    await holder.query('LOCK TABLES orders WRITE');
-    const switchover = app.start(['database', 'switchover']);
-    await until(
-      () => switchover.output(),
-      () => switchover.output().includes(`connection ${holder.threadId} of`),
-    );
-    await app.must('database', 'kill', String(holder.threadId));
-    assert.equal((await switchover.result).code, 0);
-    await slowCanaryNamesItsStatement(shop);
-  },
-);
+  const holder = (await createConnection(await urlOf(app, 'web'))).on('error', () => undefined);
+  t.after(() => holder.destroy());
+  await holder.query('LOCK TABLES orders WRITE');
+  const switchover = app.start(['database', 'switchover']);
+  await until(
+    () => switchover.output(),
+    () => switchover.output().includes(`connection ${holder.threadId} of`),
+  );
+  await app.must('database', 'kill', String(holder.threadId));
+  assert.equal((await switchover.result).code, 0);
+  await slowCanaryNamesItsStatement(shop);
+});
 
 soak('the same with Galera', async (t) => {
   const [app, shop] = await started(t, 'galera');
   await blockerIsShownAndEnded(shop);
   await droppedIndexIsTraced(shop, { waits: false });
   await app.must('database', 'verify');
+});
+
+soak('a backup names the connection that it waits for, and the statistics can be turned off', async (t) => {
+  const [app] = await started(t, 'single');
+  await app.edit('database:\n', 'backup: { to: ../archive }\ndatabase:\n  queryStatistics: false\n');
+  await app.must('up', '--detach');
+  assert.match((await app.run(['database', 'queries'])).stderr, /queryStatistics/);
+  const holder = (await createConnection(await urlOf(app, 'web'))).on('error', () => undefined);
+  t.after(() => holder.destroy());
+  await holder.query('LOCK TABLES orders WRITE');
+  const backup = app.start(['backup', 'now']);
+  await until(
+    () => backup.output(),
+    () => backup.output().includes(`The backup waits for connection ${holder.threadId} of web`),
+  );
+  await app.must('database', 'kill', String(holder.threadId));
+  assert.equal((await backup.result).code, 0);
 });

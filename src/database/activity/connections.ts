@@ -67,7 +67,10 @@ export function connectionsOf({ processes: listed, locks, rowWaits }: ServerSnap
         ? metadataWait(process, processes, locks)
         : { lock: `a row lock in ${rows[0].table}`, holders: rows.map(({ holder }) => holder) };
     const holders = [...new Set(waitsFor?.holders)].filter((holder) => holder !== id);
-    const idle = transaction === undefined ? 'idle' : 'idle in a transaction';
+    const idle = idleState(
+      transaction !== undefined,
+      locks.some(({ holder }) => holder === id),
+    );
     return {
       connection: id,
       ...ownerOf(process),
@@ -79,11 +82,15 @@ export function connectionsOf({ processes: listed, locks, rowWaits }: ServerSnap
     };
   });
   const involved = new Set(all.flatMap(({ waitsFor }) => waitsFor?.holders ?? []));
-  const isBusy = ({ connection, state }: ServerConnection): boolean =>
-    state !== 'idle' || locks.some(({ holder }) => holder === connection);
   return all.filter(
-    (one) => involved.has(one.connection) || one.waitsFor !== undefined || (!one.isInternal && isBusy(one)),
+    (one) =>
+      involved.has(one.connection) || one.waitsFor !== undefined || (!one.isInternal && one.state !== 'idle'),
   );
+}
+
+function idleState(isInTransaction: boolean, hasLock: boolean): string {
+  if (isInTransaction) return 'idle in a transaction';
+  return hasLock ? 'idle with a lock' : 'idle';
 }
 
 function withoutPause(process: Process): Process {

@@ -77,3 +77,12 @@ export function percentileOf({ buckets }: Figures, percent: number): number {
     if ((left -= buckets[bucket] ?? 0) <= 1e-9) return 2 ** (bucket / BUCKETS_PER_DOUBLING);
   return 0;
 }
+
+/** A statement is slower if its median has grown by this factor and this many ms, over this many executions on each side. */
+const SLOWER = { factor: 2, ms: 1, executions: 3 } as const;
+
+export function isSlower(before: Figures, after: Figures): boolean {
+  if (Math.min(before.count, after.count) < SLOWER.executions) return false;
+  const median = percentileOf(before, 50);
+  return percentileOf(after, 50) >= Math.max(median * SLOWER.factor, median + SLOWER.ms);
+}

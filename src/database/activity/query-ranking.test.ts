@@ -74,6 +74,13 @@ test('a migration alone is a release, and the changed plan comes before the stat
   assert.equal(first?.change?.kind === 'slower' && planChange(first.change), 't: index k, now a full scan');
 });
 
+test('a migration is still traced hours later, although it came in the first seconds', () => {
+  const store = new QueryStore(0);
+  run(store, 'a', [0, 4], { lookup: 0.2 });
+  run(store, 'a', [4, 20_000], { lookup: 9 });
+  assert.deepEqual(changes(store, 20_000, 4), ['lookup a slower']);
+});
+
 test("the old version's time on the new schema does not hide what the migration has done", () => {
   const store = new QueryStore(0);
   run(store, 'a', [0, 40], { lookup: 0.2 });

@@ -2,7 +2,7 @@
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { total } from '../../base/latency-buckets.ts';
-import { percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
+import { isSlower, percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
 import type { Period, QueryStore, StoredStatement } from './query-store.ts';
 
 /** Durations are in ms. */
@@ -52,8 +52,6 @@ export interface RankingRequest {
   readonly id?: string | undefined;
 }
 
-/** A statement is slower if its median has grown by this factor and this many ms, over this many executions on each side. */
-const SLOWER = { factor: 2, ms: 1, executions: 3 } as const;
 const ID_LENGTH = 8;
 const MOST_CHANGES = 100;
 
@@ -109,18 +107,12 @@ function changesIn(
     const old = former.get(statement.shape);
     // The old version runs on the new schema during a release, which would hide what the migration has done.
     const baselines = [old && (early(old).length > 0 ? early(old) : old.periods), early(statement)];
-    const after = performanceOf(sumOf(statement.periods.filter(({ from }) => from >= schemaChangedAt)));
-    const before = baselines
-      .map((periods) => performanceOf(sumOf(periods ?? [])))
-      .find((one) => isSlower(one, after));
-    if (before !== undefined) return { kind: 'slower', before, after };
+    const after = sumOf(statement.periods.filter(({ from }) => from >= schemaChangedAt));
+    const before = baselines.map((periods) => sumOf(periods ?? [])).find((one) => isSlower(one, after));
+    if (before !== undefined)
+      return { kind: 'slower', before: performanceOf(before), after: performanceOf(after) };
     return old === undefined && former.size > 0 ? { kind: 'new' } : undefined;
   };
-}
-
-function isSlower(before: Performance, after: Performance): boolean {
-  if (Math.min(before.count, after.count) < SLOWER.executions) return false;
-  return after.p50 >= Math.max(before.p50 * SLOWER.factor, before.p50 + SLOWER.ms);
 }
 
 function performanceOf(figures: Figures): Performance {

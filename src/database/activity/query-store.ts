@@ -1,5 +1,5 @@
 /** Keeps the figures of the last day in memory. The older they are, the longer are the periods that they are summed over. Pure. */
-import { sumOf, type Figures, type StatementReport } from './query-figures.ts';
+import { isSlower, sumOf, type Figures, type StatementReport } from './query-figures.ts';
 
 /** The times are in ms since the epoch. */
 export interface Period extends Figures {
@@ -17,6 +17,7 @@ export interface StoredStatement {
 
 export const KEPT_MS = 24 * 3_600_000;
 const SHORTEST_PERIOD = 4_000;
+const MOST_PERIODS = 60;
 /** Beyond this many, the statements that have not run for the longest are forgotten. */
 export const MOST_STATEMENTS = 3_000;
 
@@ -59,16 +60,20 @@ export class QueryStore {
   }
 }
 
-/** Neighbours become one period once that is older than it is long, which leaves at most about 30 for a day. */
+/**
+ * Neighbours become one period once that is older than it is long, which leaves about 25 for a day. Those with clearly different
+ * durations stay apart while there is room, because a release may lie between them.
+ */
 function coarsened(periods: readonly Period[], now: number): Period[] {
   const kept: Period[] = [];
   for (const period of periods.filter(({ to }) => to > now - KEPT_MS)) {
     const last = kept.at(-1);
     const from = Math.min(last?.from ?? 0, period.from);
     // Several instances report the same seconds.
-    if (last === undefined || period.to - from > Math.max(now - period.to, SHORTEST_PERIOD))
-      kept.push(period);
-    else kept[kept.length - 1] = { ...sumOf([last, period]), from, to: period.to };
+    const isDue = last !== undefined && period.to - from <= Math.max(now - period.to, SHORTEST_PERIOD);
+    if (isDue && (periods.length > MOST_PERIODS || !isSlower(last, period)))
+      kept[kept.length - 1] = { ...sumOf([last, period]), from, to: period.to };
+    else kept.push(period);
   }
   return kept;
 }
