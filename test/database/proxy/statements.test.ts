@@ -55,7 +55,7 @@ test('text and prepared statements get their plan and their rows, and nothing ru
     await examined('SELECT "id" FROM t WHERE id + ? > ? LIMIT ?', () =>
       client.query('SELECT "id" FROM t WHERE id + 0 > 0 LIMIT 3'),
     ),
-    ['größe', 3, false],
+    ['PRIMARY', 3, false],
   );
   assert.deepEqual(
     await examined('SELECT id FROM t WHERE größe = ?', () =>
