@@ -13,7 +13,7 @@ export const COMMONLY_TUNED: DatabaseSettings = Object.fromEntries(
   myisam_sort_buffer_size=64M aria_pagecache_buffer_size=64M query_cache_type=1 query_cache_size=64M query_cache_limit=2M
   group_concat_max_len=4M max_sort_length=2048 max_recursive_iterations=5000 binlog_cache_size=1M optimizer_search_depth=0
   optimizer_switch=mrr=on,rowid_filter=off optimizer_use_condition_selectivity=1 use_stat_tables=NEVER histogram_size=100
-  character_set_server=utf8mb4 collation_server=utf8mb4_unicode_ci time_zone=+00:00 lc_time_names=de_DE tx_isolation=READ-COMMITTED
+  character_set_server=utf8mb4 collation_server=utf8mb4_unicode_ci time_zone=+00:00 lc_time_names=en_GB tx_isolation=READ-COMMITTED
   sql_mode=STRICT_ALL_TABLES,ONLY_FULL_GROUP_BY explicit_defaults_for_timestamp=OFF local_infile=OFF ft_min_word_len=3
   innodb_ft_min_token_size=2 innodb_ft_enable_stopword=OFF innodb_log_file_size=128M innodb_log_buffer_size=32M innodb_io_capacity=1000
   innodb_io_capacity_max=4000 innodb_read_io_threads=8 innodb_write_io_threads=8 innodb_purge_threads=2 innodb_flush_neighbors=0
