@@ -15,6 +15,7 @@ const SHOTS = [
   { view: 'Traffic', colorScheme: 'dark', last: '.chart' },
   { view: 'Sessions', colorScheme: 'light', last: 'table' },
   { view: 'Database', colorScheme: 'dark', last: '.window' },
+  { view: 'Queries', colorScheme: 'light', last: '.queries' },
 ] as const;
 const seconds = Number(process.argv[2] ?? 300);
 // Ctrl-C must not leave the example running.
@@ -49,6 +50,7 @@ try {
     await page.emulateMedia({ colorScheme });
     await show(page, view);
     if (view === 'Sessions') await findUser(page, members[0] ?? '');
+    if (view === 'Queries') await page.locator('[data-query] button', { hasText: 'WHERE' }).first().click();
     const { y = 0, height = 0 } = (await page.locator(`.card:has(${last})`).boundingBox()) ?? {};
     await page.screenshot({
       clip: { x: 0, y: 0, width: WIDTH, height: y + height + 15 },

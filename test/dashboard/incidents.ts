@@ -118,7 +118,7 @@ const INCIDENTS: Readonly<Record<string, (visit: Visit) => Promise<void>>> = {
 };
 
 function run({ folder, flags }: Shop, ...words: string[]): Promise<Result> {
-  return folder.run([...words, ...flags], 2 * WITHIN);
+  return folder.run([...words, ...flags], 240_000);
 }
 
 /** Runs the command of a problem as it is shown. */

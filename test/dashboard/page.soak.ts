@@ -105,7 +105,7 @@ test('the page keeps to what it knows, and to what was typed', async (t) => {
   await t.test('a count that is none gets a sentence, and Enter confirms only a valid one', async () => {
     await show(page, 'Overview');
     await page.getByRole('button', { name: 'Scale cart' }).click();
-    const count = page.getByLabel('Instances');
+    const count = page.getByRole('spinbutton');
     for (const typed of ['-1', '', '2.5']) {
       await count.fill(typed);
       await page.getByText('Enter the number of instances as a whole number').waitFor();

@@ -113,7 +113,7 @@ function Service({ service, propose }: { service: ServiceStatus; propose: ViewPr
   const isSettled =
     ready >= wanted && fresh.length === 0 && instances.every(({ state }) => state === 'ready');
   const unsettled = instances.some(({ failed }) => failed) ? 'failing' : 'changing';
-  const detail = `${readyText(service)} · ${stateful ? 'stateful' : 'stateless'}`;
+  const detail = `${service.held === undefined ? readyText(service) : `held, because ${service.held}`} · ${stateful ? 'stateful' : 'stateless'}`;
   return (
     <Node id={`service ${name}`} name={name} state={isSettled ? 'ready' : unsettled} detail={detail}>
       <ul class="instances">

@@ -13,7 +13,8 @@ const FIRST_CHARACTERS = 400;
 
 export function Problems({ snapshot }: { snapshot: Snapshot }): VNode | null {
   const [showsAll, setShowsAll] = useState(false);
-  const problems = withFoldedWaits(snapshot.problems);
+  // Maintenance has a banner in every view.
+  const problems = withFoldedWaits(snapshot.problems).filter(({ kind }) => kind !== 'maintenance');
   if (problems.length === 0) return null;
   const toggle = problems.length > FIRST_PROBLEMS && (
     <button onClick={() => setShowsAll(!showsAll)}>

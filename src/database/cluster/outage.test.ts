@@ -22,7 +22,7 @@ test('an outage names the server that died, and who can take over or why nobody 
   );
   assert.match(textOf(KILLED, READY) ?? '', /standby b has every acknowledged write, and can take over/);
   assert.match(textOf(KILLED, READY, { standby: null }) ?? '', /none is known to have every/);
-  assert.match(textOf(READY, HUNG) ?? '', /^a is running, but is not the primary/);
+  assert.match(textOf(READY, HUNG) ?? '', /^a has stopped being the primary/);
   assert.match(textOf(KILLED, HUNG, { topology: 'galera' }) ?? '', /none is in sync with a majority/);
 });
 

@@ -18,7 +18,7 @@ export function outageText(lease: DatabaseLease, members: readonly Member[]): st
     return undefined;
   const cause =
     primary.state === 'ready'
-      ? `${primary.id} is running, but is not the primary at present.`
+      ? `${primary.id} has stopped being the primary, and runs as a replica.`
       : `The primary ${primary.id} is down: ${conditionOf(primary)}.`;
   return `${cause} ${successorText(lease, primary, members)}`;
 }

@@ -37,19 +37,21 @@ interface LogRequest extends PodChoice {
 /** Holdfast's own containers log JSON, which is converted to the text that a machine would show. */
 export async function readPodLogs(client: KubeClient, request: LogRequest, target: Target): Promise<void> {
   const { selector, wants, query, withControllerOf } = request;
-  const onLine = ({ id, text }: LogLine): void => request.onLine({ id, text: logLineAsText(text) });
   const sources = await findLogSources(client, selector);
   if (!sources.some(wants)) throw noSuchSource(query.about, sources);
+  const onLine = ({ id, text }: LogLine): void => request.onLine({ id, text: logLineAsText(text) });
   const groups = [
-    { selector, wants, sources: sources.filter(wants), keeps: () => true },
+    { selector, wants, sources: sources.filter(wants), keeps: () => true, prefix: '' },
     ...(withControllerOf === undefined ? [] : await controllerGroup(client, withControllerOf, target)),
   ];
   const after = new Map<string, string>();
-  const existing = groups.flatMap(({ sources: own, keeps }) =>
+  const existing = groups.flatMap(({ sources: own, keeps, prefix }) =>
     own.map(async (source) => {
       const lines = await lastStampedLines(client, source, query.lines);
       after.set(source.id, lines.at(-1)?.at ?? '');
-      return lines.filter(keeps).map(({ at, text }) => ({ id: source.id, text, at: Date.parse(at) || 0 }));
+      return lines
+        .filter(keeps)
+        .map(({ at, text }) => ({ id: prefix + source.id, text, at: Date.parse(at) || 0 }));
     }),
   );
   for (const line of inTimeOrder(await Promise.all(existing))) onLine(line);
@@ -61,7 +63,7 @@ export async function readPodLogs(client: KubeClient, request: LogRequest, targe
       followPodLogs(client, {
         ...group,
         ...common,
-        onLine: (line) => void (group.keeps(line) && onLine(line)),
+        onLine: (line) => void (group.keeps(line) && onLine({ ...line, id: group.prefix + line.id })),
       }),
     ),
   );
@@ -69,6 +71,8 @@ export async function readPodLogs(client: KubeClient, request: LogRequest, targe
 
 interface SourceGroup extends PodChoice {
   readonly sources: readonly LogSource[];
+  /** It goes before a pod's name that does not say what the pod is. */
+  readonly prefix: string;
   readonly keeps: (line: Pick<LogLine, 'text'>) => boolean;
 }
 
@@ -79,7 +83,7 @@ async function controllerGroup(client: KubeClient, app: AppRef, { notify }: Targ
     await Promise.all(sources.map((source) => lastStampedLines(client, source, 1)));
     const keeps = ({ text }: Pick<LogLine, 'text'>): boolean =>
       logLineAsText(text).includes(` ${keyOf(app)}: `);
-    return [{ ...CONTROLLER_PODS, sources, keeps }];
+    return [{ ...CONTROLLER_PODS, sources, keeps, prefix: 'controller/' }];
   } catch (error) {
     if (!isForbidden(error)) throw error;
     notify("The controller's log is left out, because you lack the permission to read it.");
