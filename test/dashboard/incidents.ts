@@ -301,7 +301,10 @@ async function outage(visit: Visit): Promise<void> {
   try {
     await shop.signal(primary, 'SIGKILL');
     await header(page, 'outage');
-    await page.locator('.banner').getByText('Act: bring back').waitFor();
+    await page
+      .locator('.banner')
+      .getByText(`Act: bring back ${others.join(' and ')}.`)
+      .waitFor();
     for (const id of others) await page.locator(`[data-member=${id}] .state.bad`).waitFor();
     assert.equal(await page.getByText('failed now').count(), 0);
     assert.equal(await page.getByRole('button', { name: 'Switch over' }).count(), 0);

@@ -62,9 +62,15 @@ function withVolume(member: MemberStatus, agent: AgentState | undefined): Member
 /** A pod stays ready for most of a minute after its node has gone off, so the agent's word counts for more. */
 function withReport(member: MemberStatus, report: MemberState | undefined): MemberStatus {
   const isReady = member.state === 'ready';
-  if (report === undefined)
-    return isReady ? { ...member, state: 'unknown', problem: 'its agent does not respond' } : member;
+  if (report === undefined) return withoutReport(member);
   const { role, gtid, behind, warnings, problem } = report;
   const state = isReady && role === 'down' ? 'unready' : member.state;
   return { ...member, state, ...defined({ gtid, behind, problem, warnings }) };
+}
+
+/** An unready pod's status does not say why, and the agent of one that is starting is not expected to respond. */
+function withoutReport(member: MemberStatus): MemberStatus {
+  const problem = 'its agent does not respond';
+  if (member.state === 'ready') return { ...member, state: 'unknown', problem };
+  return member.state === 'unready' ? { problem, ...member } : member;
 }

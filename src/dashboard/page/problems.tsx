@@ -9,7 +9,7 @@ import { keep } from './kept-state.ts';
 import { Card, State } from './parts.tsx';
 
 const FIRST_PROBLEMS = 5;
-const FIRST_CHARACTERS = 400;
+const FIRST_CHARACTERS = 600;
 
 export function Problems({ snapshot }: { snapshot: Snapshot }): VNode | null {
   const [showsAll, setShowsAll] = useState(false);
