@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HEALTHY, REPLICA, service } from '../../../test/support/statuses.ts';
+import { blockedText, type MemberReport } from '../../database/recovery/data-report.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 
@@ -42,4 +43,24 @@ test('an outage of a service says to act once restarts do not help, and sends no
     ['Wait logs web-1', 'Act logs web-1', 'Act logs web-1', 'Act status'],
   );
   assert.equal(nextStep({ backup: { state: 'failed', to: 's3' } }), '- backup status');
+});
+
+test('the servers to bring back are those that are missing, and not the one that waits for them', () => {
+  const servers = [{ id: 'db' }, { id: 'db-2', data: { hasData: false } }, { id: 'db-3' }] as MemberReport[];
+  const problem = blockedText(
+    { kind: 'ask', why: 'db may have later writes', awaited: 'unresponsive' },
+    servers,
+    null,
+  );
+  const members = servers.map(({ id }) => ({
+    ...REPLICA,
+    id,
+    state: 'unready',
+    ...(id === 'db-2' && { problem }),
+  }));
+  const [first] = problemsOf({
+    ...HEALTHY,
+    database: { topology: 'galera', state: 'unready', problem, members },
+  });
+  assert.match(first?.advice ?? '', /^Act: bring back db and db-3\./);
 });

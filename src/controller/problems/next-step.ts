@@ -2,7 +2,7 @@
 import { defined } from '../../base/defined.ts';
 import { listed } from '../../base/format.ts';
 import { isFailedState } from '../../platform/components.ts';
-import type { Status } from '../../platform/status.ts';
+import type { MemberStatus, Status } from '../../platform/status.ts';
 import type { Symptom } from './order-problems.ts';
 
 export function withNextStep(symptom: Symptom, status: Status): Symptom {
@@ -52,13 +52,19 @@ function adviceOfDatabase({ topology, state, problem = '', members = [] }: Statu
   if (topology === 'external')
     return 'Act: Holdfast does not run this database. Check it, and the way to it.';
   if (isFailedState(state)) return KEEPS_FAILING;
-  const stuck = members.filter(
-    (member) => isFailedState(member.state) || /does not (respond|answer)/.test(member.problem ?? ''),
-  );
+  const stuck = members.filter((member) => isStuck(member, problem));
   // Without a majority no write is acknowledged, so a failover would not help. Nor does one begin while a missing server may have later writes.
   if (stuck.length > 0 && (2 * stuck.length >= members.length || problem.includes('cannot prove')))
     return `Act: bring back ${listed(stuck.map(({ id }) => id))}. The database then continues by itself.`;
   return members.length > 1
     ? 'Wait: Holdfast promotes another server, or starts the primary again.'
     : 'Wait: Holdfast starts the server again.';
+}
+
+/** A server that waits for others has their condition in its own problem, and so has the database. */
+function isStuck({ id, state, problem = '' }: MemberStatus, ofDatabase: string): boolean {
+  if (ofDatabase.includes('cannot prove')) return ofDatabase.includes(` ${id}: does not respond`);
+  return (
+    isFailedState(state) || (!problem.includes('cannot prove') && /does not (respond|answer)/.test(problem))
+  );
 }
