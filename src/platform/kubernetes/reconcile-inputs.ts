@@ -15,6 +15,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
 import { hasOwnDatabase, recordSteps } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
+import { removedPasswordSteps } from './database/removed-passwords.ts';
 import { growthSteps } from './database/volume-growth.ts';
 import type { FillingVolumes } from './database/volume-watch.ts';
 import { storageIn } from './volumes/volume-problems.ts';
@@ -143,6 +144,7 @@ export async function reconcileInputs(
       storageIn(view, known),
       Object.values(filling).map(({ size }) => size),
     ),
+    ...removedPasswordSteps(view.get('Secret', { namespace, name: namesOf(name).database }), [app, active]),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
     ...backupNoteSteps({ ...known, app: current, accepted }),

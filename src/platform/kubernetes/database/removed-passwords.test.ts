@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { App } from '../../../app/model.ts';
+import { appFromData } from '../../../app/parse.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import { removedPasswordSteps } from './removed-passwords.ts';
+
+test('the passwords of an account are deleted once neither the desired nor the active spec declares it', () => {
+  const shop = (accounts: object): App =>
+    appFromData({
+      name: 'shop',
+      services: { web: { image: 'web' } },
+      database: { topology: 'single', accounts },
+    });
+  const [before, after] = [shop({ analyst: { access: 'read' } }), shop({})];
+  const data = { holdfast: 'a', 'holdfast-reader-analyst': 'b', 'before.holdfast-reader-analyst': 'c' };
+  const patched = (...apps: (App | undefined)[]): unknown[] =>
+    removedPasswordSteps(
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'shop-database' }, data },
+      apps,
+    ).map((step) => valueAt(step, 'patch', 'data'));
+  assert.deepEqual(patched(after, after), [
+    { 'holdfast-reader-analyst': null, 'before.holdfast-reader-analyst': null },
+  ]);
+  assert.deepEqual([...patched(after, before), ...patched(before, after), ...patched(undefined, after)], []);
+});
