@@ -27,7 +27,7 @@ function fileOf(s3: S3Server): string {
     },
     jobs: { report: { service: 'web', command: 'true', schedule: '@yearly' } },
     router: { instances: 2 },
-    smoke: [{ path: '/ready' }],
+    smoke: [{ path: '/ready', status: 204 }],
     database: { topology: 'single', memory: '32Mi' },
     backup: { to: `s3://${BUCKET}/shop`, endpoint: s3.endpoint, region: 'us-east-1', secret: 's3' },
     notify: {
@@ -92,13 +92,13 @@ describe('notifications and maintenance on a cluster', () => {
     assert.equal(await app.kubectl('get', 'cronjobs', '-o', 'jsonpath={..spec.suspend}'), 'true');
     const admitted = await fetch(url + new URL(link).pathname, { redirect: 'manual' });
     const [cookie = ''] = admitted.headers.get('set-cookie')?.split(';') ?? [];
-    assert.equal((await fetch(`${url}/ready`, { headers: { cookie } })).status, 200);
+    assert.equal((await fetch(`${url}/ready`, { headers: { cookie } })).status, 204);
 
     await folder.edit('sleep 600', 'sleep 700');
     assert.match((await must('deploy')).stderr, /warning: maintenance is on/);
     assert.match((await must('status')).stdout, /maintenance is on[^]*mailer +held/);
     await must('maintenance', 'off');
-    assert.equal((await fetch(`${url}/ready`)).status, 200);
+    assert.equal((await fetch(`${url}/ready`)).status, 204);
     await app.until('the worker runs', WITHIN, () => app.readyPod('mailer').then(Boolean, () => false));
     await app.ready();
 
@@ -107,7 +107,7 @@ describe('notifications and maintenance on a cluster', () => {
     const imported = await must('database', 'import', 'dump.sql', '--replace', '--maintenance');
     assert.match(imported.stdout, /have been restarted, and maintenance is off again/);
     await app.readyPod('web', (pod) => pod.metadata.uid !== metadata.uid);
-    assert.equal((await fetch(`${url}/ready`)).status, 200);
+    assert.equal((await fetch(`${url}/ready`)).status, 204);
     assert.deepEqual(receiver.story, []);
   });
 
