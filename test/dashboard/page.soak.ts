@@ -132,7 +132,7 @@ test('the page keeps to what it knows, and to what was typed', async (t) => {
   await t.test('a single sample is drawn', async () => {
     fake.hasOneSample = true;
     await show(page, 'Traffic');
-    await page.getByText('peak 148').waitFor();
+    await page.getByText('peak 148').first().waitFor();
     // Nothing else in the chart has the accent's full colour.
     const isDrawn = `(() => {
       const canvas = document.querySelector('.chart.requests canvas');
