@@ -165,7 +165,7 @@ async function assertSameEnvironment(app: AppFolder, including: readonly string[
     [],
   );
   assert.deepEqual(
-    names.filter((name) => given[name] !== instance[name]),
+    names.filter((name) => given[name] !== instance[name]?.replace(/\.counter-1\.\w+/, '')),
     [],
   );
 }

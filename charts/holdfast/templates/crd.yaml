@@ -1090,7 +1090,7 @@ spec:
                       description: How long a statement waits in the SQL proxy while there is no primary, by default 30s.
                     queryStatistics:
                       type: boolean
-                      description: Whether the SQL proxy counts and explains statements for `holdfast database queries`; by default it does.
+                      description: Whether the SQL proxy counts statements for `holdfast database queries`. By default it does.
                     verify:
                       type: string
                       pattern: ^(never|@[a-z]+|\S+([ \t]+\S+){4})$

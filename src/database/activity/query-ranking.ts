@@ -108,6 +108,8 @@ function changesIn(
     // The old version runs on the new schema during a release, which would hide what the migration has done.
     const baselines = [old && (early(old).length > 0 ? early(old) : old.periods), early(statement)];
     const after = sumOf(statement.periods.filter(({ from }) => from >= schemaChangedAt));
+    // The only examination since the change may be in a period that began before it.
+    after.examination ??= sumOf(statement.periods.filter(({ to }) => to > schemaChangedAt)).examination;
     const before = baselines.map((periods) => sumOf(periods ?? [])).find((one) => isSlower(one, after));
     if (before !== undefined)
       return { kind: 'slower', before: performanceOf(before), after: performanceOf(after) };

@@ -42,6 +42,8 @@ export interface SessionHost {
   find(id: number): SessionView | undefined;
   /** With a reason, the event is logged too. */
   count(event: ProxyEvent, session?: SessionView, reason?: string): void;
+  /** @throws ServerError if a session that has just logged in must not keep its connection */
+  admit(session: SessionView, server: ServerConnection): Promise<void>;
   /** A server has responded to a client's command. */
   onResponse(session: SessionView, flight: CommandFlight): void;
   /** A session has left its server, which a drain may have waited for. */

@@ -271,6 +271,7 @@ export class Session implements FlightOwner {
     this.#host.waiting.add(this, (error) => this.#giveUp(error));
     const ok = await server.logIn(this.login, password);
     if (this.#isLoggingIn) {
+      if (this.login.user === migratorUser) await this.#host.admit(this, server);
       this.#completeLogin(ok);
       this.#begin(server);
     } else await arrive(this.#placement(server));

@@ -10,6 +10,7 @@ import { serviceOf } from '../accounts.ts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
 import type { CommandFlight } from './command-flight.ts';
 import { Greeter } from './greeter.ts';
+import { MigratorReserve } from './migrator-reserve.ts';
 import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
 import type { Role } from './routing/news.ts';
@@ -61,6 +62,7 @@ export class SqlProxy implements SessionHost {
   readonly #listeners: Server[] = [];
   /** An id is reserved from its greeting on. */
   readonly #sessions = new Map<number, Session | undefined>();
+  readonly #reserve = new MigratorReserve();
   readonly #greeter = new Greeter(this);
   readonly #events = Object.fromEntries(EVENTS.map((event) => [event, 0])) as Record<ProxyEvent, number>;
   #timer: NodeJS.Timeout | undefined;
@@ -212,6 +214,12 @@ export class SqlProxy implements SessionHost {
       `${what} connection ${session.id} of ${serviceOf(session.login.user)}: ${reason}`,
       level,
     );
+  }
+
+  async admit({ label, login }: SessionView, server: ServerConnection): Promise<void> {
+    // Only an instance has a version. A migration command or a shell may use the reserve.
+    if ((label?.version ?? this.#options.statistics?.version ?? '') === '') return;
+    await this.#reserve.check(server, login.capabilities, this.#sessions.size, this.#options.clock());
   }
 
   onResponse(session: SessionView, { command, startedAt, hasFailed }: CommandFlight): void {

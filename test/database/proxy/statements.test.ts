@@ -113,3 +113,15 @@ test("a blocked schema change lets readers through, keeps the session's own limi
   await migrator.query('SET sql_mode = ORACLE');
   await migrator.query('ALTER TABLE t DROP a');
 });
+
+test("a service that leaks the migrator's connections leaves some for a shell", async (t) => {
+  const limit = (count: number) =>
+    proxied.admin.query(`ALTER USER '${ACCOUNT.user}'@'127.0.0.1' WITH MAX_USER_CONNECTIONS ${count}`);
+  await limit(24);
+  t.after(() => limit(0));
+  const leak = async (): Promise<never> => {
+    for (;;) await open(t);
+  };
+  await assert.rejects(leak(), { errno: 1226 });
+  assert.equal(await value(await open(t, { port: proxied.server.port }), 'SELECT 1'), 1);
+});

@@ -110,7 +110,10 @@ export class MachineMigrations {
     const about = { set: set.id, applied: 0, pending: set.files.length };
     this.#last = { ...about, state: 'running' };
     const progress = (event: MigrationProgress): void => {
-      this.#last = { ...this.#last, progress: describeProgress(event) };
+      // Files run in order, so all before this one are applied.
+      const applied = 'file' in event ? set.files.findIndex(({ file }) => file === event.file) : -1;
+      const counts = applied === -1 ? {} : { applied, pending: set.files.length - applied };
+      this.#last = { ...this.#last, ...counts, progress: describeProgress(event) };
       this.#onChange();
     };
     const phase = extent === 'expand' ? { phase: extent } : { isUnused: true };
