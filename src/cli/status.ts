@@ -8,6 +8,7 @@ import { connect } from '../client/connect.ts';
 import { backupWarnings, targetFlags } from '../client/problems.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { AppStatus } from '../controller/control.ts';
+import { problemsOf } from '../controller/problems/find-problems.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { failedCanaries, isMigrating, lockWaits, slowerStatements } from './display/database-causes.ts';
 import { LiveDisplay } from './display/live-display.ts';
@@ -32,7 +33,8 @@ export async function status(options: StatusOptions, context: CommandContext): P
   const found = await client.inspect();
   await show(found, view);
   const isHealthy = found.backup?.state !== 'failed' && !isDiffering(found.database.comparison);
-  return found.state === 'ready' && isHealthy ? 0 : EXIT_FAILED;
+  const hasOutage = problemsOf(found).some(({ effect }) => effect !== undefined);
+  return found.state === 'ready' && isHealthy && !hasOutage ? 0 : EXIT_FAILED;
 }
 
 interface StatusView {

@@ -73,13 +73,14 @@ export function statusOf(input: StatusInput): Status {
 /** Copies the fields that each component's schema names from its observation. */
 function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
   const { desired, observed } = input;
-  const { problem } = observed.database;
+  const [{ problem }, { database }] = [observed.database, desired.latest.app];
   const facts: { [Name in ComponentName]?: Status[Name] } = {
     ...observed,
     database: {
       ...observed.database,
       ...defined({ problem: problem && withRestoreAdvice(problem, observed) }),
-      topology: desired.latest.app.database?.topology ?? 'none',
+      ...(database?.topology === 'replication' && database.writesAlone && { commitsAlone: true }),
+      topology: database?.topology ?? 'none',
     },
     migrations: {
       ...given(observed.migrations, ['state', 'applied', 'pending', 'problem']),

@@ -141,6 +141,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly comparison?: ComparisonStatus;
   /** For a few minutes after a failover: the primary that failed. */
   readonly failedOverFrom?: string;
+  /** Set while the primary commits without a replica's acknowledgement. */
+  readonly commitsAlone?: true;
   /** Kubernetes only: since when a managed database has been continuously ready. */
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */

@@ -268,6 +268,7 @@ const STATUS: Complete<Status> = {
       } satisfies Complete<NonNullable<Status['database']['members']>[number]>,
     ],
     failedOverFrom: 'db-0',
+    commitsAlone: true,
     comparison: {
       state: 'repairing',
       comparedAt: 1,

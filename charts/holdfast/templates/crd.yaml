@@ -2449,6 +2449,9 @@ spec:
                     failedOverFrom:
                       type: string
                       description: "For a few minutes after a failover: the primary that failed."
+                    commitsAlone:
+                      type: boolean
+                      description: It is set if writes do not wait for a replica.
                 migrations:
                   type: object
                   description: The schema migrations.

@@ -55,6 +55,7 @@ test('a database or a server that fails on a full volume leads with that volume'
     const members = [
       { ...PRIMARY, state },
       { ...REPLICA, state: 'unready', warnings },
+      { ...REPLICA, id: 'db-2' },
     ];
     return problemsOf({ ...HEALTHY, database: { ...HEALTHY.database, state, members } })[0]?.reason;
   };

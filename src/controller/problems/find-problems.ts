@@ -22,6 +22,7 @@ export function problemsOf(reported: AppStatus, now?: number): Problem[] {
     ...(status.silentNodes ?? []).flatMap(ofNode),
     ...(['database', 'router', 'ledger'] as const).flatMap((name) => ofComponent(name, status)),
     ...(status.database.members ?? []).flatMap((member) => ofMember(member, status.database)),
+    ...ofWaitingWrites(status),
     ...ofFailover(status.database),
     ...ofComparison(status.database),
     ...ofRefusedPods(status),
@@ -77,6 +78,20 @@ function kindOfWarning(part: string, reason: string): Kind {
 function ofMaintenance({ name, maintenance }: AppStatus): Symptom[] {
   const reason = maintenance && 'maintenance is on, so users get its page, and workers and jobs are held';
   return problem('maintenance', name, reason, { severity: 'warning', command: 'maintenance off' });
+}
+
+/** The primary is ready and serves reads, but each commit waits for a replica's acknowledgement. */
+function ofWaitingWrites(status: AppStatus): Symptom[] {
+  const { topology, state, commitsAlone, members = [] } = status.database;
+  const replicas = members.filter(({ role }) => role !== 'primary');
+  // One that only starts, as after a planned restart, is about to acknowledge.
+  const isGone = (one: MemberStatus): boolean =>
+    one.state !== 'ready' && (one.state !== 'starting' || one.problem !== undefined);
+  const isStuck = replicas.length > 0 && replicas.every(isGone);
+  if (topology !== 'replication' || state !== 'ready' || commitsAlone === true || !isStuck) return [];
+  if (isExpected('database', status)) return [];
+  const effect = 'Writes wait, so requests that change anything hang. Reads work.';
+  return problem('database-down', 'database', 'no replica can acknowledge a write', { effect });
 }
 
 function ofFailover({ failedOverFrom: from, members = [] }: AppStatus['database']): Symptom[] {

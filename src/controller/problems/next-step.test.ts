@@ -64,3 +64,15 @@ test('the servers to bring back are those that are missing, and not the one that
   });
   assert.match(first?.advice ?? '', /^Act: bring back db and db-3\./);
 });
+
+test('writes that wait for hung replicas are an outage, although the primary is ready', () => {
+  const hung = { ...REPLICA, state: 'unready', problem: 'its agent does not respond' };
+  const primary = { ...REPLICA, role: 'primary' };
+  const database = { topology: 'replication', state: 'ready', members: [primary, hung, hung] };
+  assert.deepEqual(
+    [database, { ...database, commitsAlone: true }, { ...database, members: [primary, REPLICA, hung] }].map(
+      (one) => nextStep({ database: one }),
+    ),
+    ['Act database status', '- database status', '- database status'],
+  );
+});

@@ -56,6 +56,7 @@ function adviceOfDatabase({ topology, state, problem = '', members = [] }: Statu
   // Without a majority no write is acknowledged, so a failover would not help. Nor does one begin while a missing server may have later writes.
   if (stuck.length > 0 && (2 * stuck.length >= members.length || problem.includes('cannot prove')))
     return `Act: bring back ${listed(stuck.map(({ id }) => id))}. The database then continues by itself.`;
+  if (state === 'ready') return 'Wait: Holdfast starts the replicas again.';
   return members.length > 1
     ? 'Wait: Holdfast promotes another server, or starts the primary again.'
     : 'Wait: Holdfast starts the server again.';

@@ -141,6 +141,11 @@ export function failoverOf({ primary, state, wanted }: DatabaseLease, now: numbe
 /** How long a failover is reported, in ms. It outlasts the replacement of a controller that was lost with the primary. */
 const FAILOVER_REPORTED_FOR = 180_000;
 
+/** Returns true if writes wait for no replica. It is otherwise undefined, so that a status leaves it out. */
+export function commitsAlone(lease: DatabaseLease | undefined): true | undefined {
+  return lease?.alone === true ? true : undefined;
+}
+
 /** Returns the primary that has failed, if that was a short time ago. */
 export function failedOverFrom(lease: DatabaseLease | undefined, now: number): string | undefined {
   const { from, at = -Infinity } = lease?.failover ?? {};

@@ -18,6 +18,7 @@ import { outageText } from '../../../database/cluster/outage.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import {
   awaitsChoice,
+  commitsAlone,
   failedOverFrom,
   topologyOf,
   type DatabaseLease,
@@ -91,6 +92,7 @@ export class MachineMembers {
       ...new Set([...(isProxyDue ? [DATABASE_PROXY] : []), ...(await this.#outdated(prepared, members))]),
     ];
     return {
+      ...defined({ commitsAlone: commitsAlone(lease) }),
       ...defined({ comparison: comparisonStatus(lease), failedOverFrom: failedOverFrom(lease, Date.now()) }),
       ...defined({
         problem: members.some(({ role }) => role === 'primary') ? undefined : whyNoPrimary(lease, members),
