@@ -37,8 +37,8 @@ test('the commands on a running application', async (t) => {
       for (const line of lines) assert.match(line, /^[a-z]+(-\d+)? +\| ./);
       return [...new Set(lines.map((line) => line.split(' ')[0] ?? ''))];
     };
-    assert.deepEqual(await sources(), ['login-1', 'login-2', 'router', 'shop-1']);
-    assert.deepEqual(await sources('login'), ['login-1', 'login-2']);
+    assert.deepEqual((await sources()).toSorted(), ['login-1', 'login-2', 'router', 'shop-1']);
+    assert.deepEqual((await sources('login')).toSorted(), ['login-1', 'login-2']);
     assert.deepEqual(await sources('shop-1'), ['shop-1']);
     assert.match((await app.must('logs', 'shop-1')).stdout, /^shop-1 +\| opens\n$/);
     const json = await app.must('logs', 'shop', '--json');
