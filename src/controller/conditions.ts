@@ -122,7 +122,7 @@ function heldMigrations(problem = 'a migration failed'): ReasonAndMessage {
 }
 
 function rolledBack(reason: string): string {
-  return `${reason}. The last known good version is active again, until the spec changes.\nCorrect the file, or restore the previous one, then: holdfast deploy`;
+  return `${reason}. The last known good version is active again, until the spec changes.\nCorrect the file, or restore the previous one, and give it to the cluster: holdfast deploy`;
 }
 
 function waitingMessage(status: Status | undefined): string {

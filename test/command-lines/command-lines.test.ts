@@ -17,7 +17,8 @@ const FILES = globSync(
 );
 
 /** Texts in which `holdfast` is followed by a word, but is not the program. */
-const NOT_COMMANDS = /dependency holdfast there|for image in holdfast|\/\* holdfast migration \*\//g;
+const NOT_COMMANDS =
+  /maintenance is on|dependency holdfast there|for image in holdfast|\/\* holdfast migration \*\//g;
 
 /** The files that only one platform runs, and the pages about only one. All others are shared. */
 const PLACES: Readonly<Record<Platform, RegExp>> = {
