@@ -106,8 +106,7 @@ export class ClusterWrites {
     const found = desiredObject(desired, active, { kind: object, name });
     if (found === undefined) return;
     const live = this.#live(found.manifest);
-    const next =
-      live === undefined ? pausedIfService(found) : keepingReplicas(found.manifest, live, this.#input.object);
+    const next = live === undefined ? pausedIfService(found) : keepingReplicas(found.manifest, live);
     if (await this.#database.replace(next, live)) return;
     if (live !== undefined && changesClusterIp(next, live))
       return this.#deleteObject({ object, name, part: found.part });
@@ -237,11 +236,10 @@ function changesClusterIp(next: Manifest, live: KubeObject): boolean {
 }
 
 /** Keeps the replica count that an autoscaler has set. Dropping the field from an apply would reset it to 1. */
-function keepingReplicas(next: Manifest, live: KubeObject, app: KubeObject): Manifest {
+function keepingReplicas(next: Manifest, live: KubeObject): Manifest {
   if (next.kind !== 'Deployment' && next.kind !== 'StatefulSet') return next;
-  // No autoscaler leaves zero, which a replica site has had.
-  const least = valueAt(app, 'spec', 'backup', 'site') === undefined ? 0 : 1;
-  const replicas = Math.max((live as Deployment).spec.replicas ?? 1, least);
+  // No autoscaler leaves zero, which a replica site and a worker during maintenance have had.
+  const replicas = Math.max((live as Deployment).spec.replicas ?? 1, 1);
   return { ...next, spec: { replicas, ...(next['spec'] as object) } };
 }
 
