@@ -46,7 +46,9 @@ export async function userSecret(state: StateFolder, secret: string, key: string
     throw new UserError(`the secret "${secret}": ${path} can't be read; it must be a file`, { cause });
   });
   if (content === undefined)
-    throw new UserError(`the secret "${secret}" has no "${key}": put it into the file ${path} (mode 0600)`);
+    throw new UserError(
+      `the secret "${secret}" has no "${key}": put it into the file ${path} (mode 0600), or run: holdfast secret set ${secret} ${key}`,
+    );
   return valueInFile(content, `the secret "${secret}": ${path}`);
 }
 
