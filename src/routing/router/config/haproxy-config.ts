@@ -104,7 +104,7 @@ function globalSection(spec: RouterSpec): string[] {
     `  stats socket ${quoted(sockets.runtime)} mode 600 level admin expose-fd listeners`,
     ...tlsGlobalLines(spec.tls),
     // This is the default, but HAProxy warns unless it is set.
-    ...sinceVersion('3.4', '  tune.lua.bool-sample-conversion pre-3.1-bug'),
+    ...sinceVersion('3.1', '  tune.lua.bool-sample-conversion pre-3.1-bug'),
     INSTANCE_SCRIPT_LINE,
     DECODING_SCRIPT_LINE,
     GRPC_SCRIPT_LINE,
