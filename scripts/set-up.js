@@ -21,6 +21,7 @@ const RUNTIME = {
 /** The same and those that only tests and benchmarks use. */
 const TESTING = {
   ...RUNTIME,
+  busybox: 'busybox-static',
   'mariadb-dump': 'mariadb-client',
   chromium: 'chromium',
   curl: 'curl',

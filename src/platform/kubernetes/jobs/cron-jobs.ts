@@ -18,6 +18,7 @@ import { labelsOf } from '../objects/names.ts';
 import { jobSpec } from '../objects/pod.ts';
 import { commandPod } from '../objects/service-pod.ts';
 import type { SidecarImage } from '../objects/sidecar.ts';
+import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 
 export interface CronJob extends KubeObject {
   readonly spec: CronJobSpec;
@@ -71,7 +72,10 @@ function cronJobSpec(
 ): CronJobSpec {
   const labels = labelsOf(app.name, jobId(job.name));
   const pod = {
-    ...commandPod(app, service, { name: 'job', command: job.command, sidecar: images }),
+    ...withFilledVolumes(
+      commandPod(app, service, { name: 'job', command: job.command, sidecar: images }),
+      images,
+    ),
     terminationGracePeriodSeconds: seconds(service.stop),
   };
   const limit = job.timeout === undefined ? {} : { activeDeadlineSeconds: seconds(job.timeout) };

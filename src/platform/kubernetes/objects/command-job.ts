@@ -6,6 +6,7 @@ import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from '../../key-order.ts';
+import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
@@ -88,7 +89,12 @@ export function commandJob({ app, command, images, namespace, owner }: CommandJo
   });
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
     spec: {
-      ...jobSpec(app, { ...onePodAtATime(RETRIES), labels, annotations: NOT_CONSOLIDATED, pod }),
+      ...jobSpec(app, {
+        ...onePodAtATime(RETRIES),
+        labels,
+        annotations: NOT_CONSOLIDATED,
+        pod: withFilledVolumes(pod, images),
+      }),
       ...(timeout === undefined ? {} : { activeDeadlineSeconds: seconds(timeout) }),
     },
   });
