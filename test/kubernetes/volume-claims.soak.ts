@@ -23,7 +23,7 @@ describe('the claims of volumes', () => {
   );
   after(() => resources.disposeAsync());
 
-  it('are refused on a class that cannot share, by deploy, by doctor and in the App', async (t) => {
+  it('are not refused on a class that cannot share, and doctor tells the price', async (t) => {
     await blog.apply({
       apiVersion: 'storage.k8s.io/v1',
       kind: 'StorageClass',
@@ -33,24 +33,7 @@ describe('the claims of volumes', () => {
     t.after(() => blog.kubectl('delete', 'storageclass/disk'));
     await blog.folder.edit('path: /uploads,', 'path: /uploads, storageClass: disk,');
     t.after(() => blog.folder.edit(' storageClass: disk,', ''));
-    const refusal =
-      /volumes.uploads: the instances of web share this volume[^]*standard[^]*perInstance: true[^]*strategy: recreate/;
-    assertRefused(await blog.run('deploy'), 2, refusal);
-    assertRefused(await blog.run('doctor'), 1, refusal);
-    const web = {
-      image: 'localhost/community/login:1',
-      volumes: { uploads: { path: '/uploads', storageClass: 'disk' } },
-    };
-    await blog.apply({
-      apiVersion: 'holdfast.dev/v1alpha1',
-      kind: 'App',
-      metadata: { name: 'helm' },
-      spec: { name: 'helm', services: { web } },
-    });
-    await blog.kubectl('wait', 'app/helm', '--for=condition=Stalled');
-    assert.match(await conditionsOf('helm'), refusal);
-    assert.equal(await blog.kubectl('get', 'pvc', '-o', 'name'), '');
-    await blog.kubectl('delete', 'app/helm');
+    assert.match((await blog.run('doctor')).stdout, /volumes.uploads: the instances of web run on one node/);
   });
 
   it('grow if their class allows it, and never shrink', async (t) => {

@@ -2,30 +2,33 @@
 import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
-import type { Service } from '../../app/model.ts';
+import type { App, Service } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { ExecStreams } from '../../kube/http/exec-stream.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
+import { unlessForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { JOB_LABEL, runOf } from '../../platform/kubernetes/jobs/observe-jobs.ts';
 import type { Manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { ConfigMap, Job, PersistentVolumeClaim, Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { refusalOf } from '../../platform/kubernetes/observe/pod-refusal.ts';
 import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
 import { newestSidecarImage } from '../../platform/kubernetes/observe/sql-proxy-container.ts';
 import { stateEntryValue } from '../../platform/kubernetes/state/state-encoding.ts';
+import { besideVolumes } from '../../platform/kubernetes/volumes/one-node.ts';
 import { claimName } from '../../platform/kubernetes/volumes/volume-claims.ts';
+import { oneNodeVolumes } from '../../platform/kubernetes/volumes/volume-problems.ts';
 import { requireService } from '../../scaling/override-checks.ts';
 import type { Target } from '../app-client.ts';
 import type { OneOffCommand } from '../one-off-command.ts';
 import { requireVolume, type VolumeCommand } from '../volumes/volume-command.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
-import { listPods } from './app-pods.ts';
+import { appSelector, listPods } from './app-pods.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 import {
@@ -56,7 +59,7 @@ export async function runOnCluster(target: Target, request: OneOffCommand): Prom
   const service: Service = request.migrator ? { ...own, changesSchema: true } : own;
   target.notify(`starting a pod with ${service.image}`);
   const pod = waitingPod(app, service, newestSidecarImage(await listPods(client, ref)));
-  return runInJob(client, oneOffJob(object, app, pod, suffix()), request, target);
+  return runInJob(client, await placed(cluster, app, oneOffJob(object, app, pod, suffix())), request, target);
 }
 
 /** @returns the command's exit code */
@@ -74,7 +77,7 @@ export async function runInClusterVolume(target: Target, request: VolumeCommand)
   const job = oneOffJob(object, app, volumePod(app, service, name, request.instance), suffix());
   return runInJob(
     client,
-    job,
+    await placed(cluster, app, job),
     { command: request.command(VOLUME_PATH), streams: () => request.streams },
     target,
   );
@@ -165,4 +168,13 @@ async function runInPod(
     ended.abort();
     await beating;
   }
+}
+
+/** Puts the Job on the node of its volumes. A user who may not list claims leaves that to the scheduler. */
+async function placed({ client, ref }: ClusterApp, app: App, job: Manifest): Promise<Manifest> {
+  if (app.volumes === undefined) return job;
+  const claims = await client
+    .list<PersistentVolumeClaim>(RESOURCE_TYPES.PersistentVolumeClaim, appSelector(ref))
+    .catch(unlessForbidden);
+  return besideVolumes(app, oneNodeVolumes(app, { claims: claims?.items ?? [], classes: [] }), job);
 }

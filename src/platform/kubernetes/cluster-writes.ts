@@ -19,6 +19,8 @@ import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';
 import { cronJobName } from './jobs/cron-jobs.ts';
 import { migrationSource } from './objects/application-objects.ts';
 import { commandJob, migrationCommand } from './objects/command-job.ts';
+import { besideVolumes } from './volumes/one-node.ts';
+import { oneNodeVolumes, storageIn } from './volumes/volume-problems.ts';
 import { imagesOf, type Images } from './objects/container-settings.ts';
 import { manifest, ownerOf, type DesiredObject, type Manifest } from './objects/manifest.ts';
 import { migrationJob, type JobExtent } from './objects/migration-job.ts';
@@ -155,9 +157,10 @@ export class ClusterWrites {
     what: { readonly extent: JobExtent; readonly contracts?: readonly string[] },
   ): Promise<void> {
     const [files, command] = [migrationSource(app), migrationCommand(app)];
-    const { images, client } = this.#input;
+    const { images, client, view } = this.#input;
     const about = { app, namespace: this.#namespace, owner: ownerOf(this.#input.object) };
-    const byCommand = command && commandJob({ ...about, command, images });
+    const oneNode = oneNodeVolumes(app, storageIn(view, { namespace: this.#namespace, name: app.name }));
+    const byCommand = command && besideVolumes(app, oneNode, commandJob({ ...about, command, images }));
     const job =
       files === undefined
         ? byCommand

@@ -9,6 +9,7 @@ import {
   changeProblems,
   classOf,
   keyOf,
+  oneNodeWarnings,
   ownershipWarnings,
   sharingProblems,
   type Storage,
@@ -29,7 +30,7 @@ export async function checkVolumes(input: CheckInput): Promise<Finding | undefin
       found: problems.join('\n'),
       remedy: 'change the file as described',
     };
-  const warnings = await unwritable(input, app, storage);
+  const warnings = await warningsOf(input, app, storage);
   if (warnings.length > 0) return { check: 'volumes', ok: true, warning: true, found: warnings.join('\n') };
   return { check: 'volumes', ok: true, found: app.volumes.map(({ name }) => name).join(', ') };
 }
@@ -45,15 +46,15 @@ export async function requireVolumes(input: CheckInput, notify: (message: string
     const storage = await readStorage(input, app);
     const problems = blockers(app, storage);
     if (problems.length > 0) throw new UserError(problems.join('\n'));
-    for (const warning of await unwritable(input, app, storage)) notify(`warning: ${warning}`);
+    for (const warning of await warningsOf(input, app, storage)) notify(`warning: ${warning}`);
   } catch (error) {
     if (!isForbidden(error)) throw error;
   }
 }
 
-async function unwritable({ client }: CheckInput, app: App, { classes }: Storage): Promise<string[]> {
+async function warningsOf({ client }: CheckInput, app: App, storage: Storage): Promise<string[]> {
   const drivers = await client.list(RESOURCE_TYPES.CSIDriver).catch(unlessForbidden);
-  return ownershipWarnings(app, classes, drivers?.items ?? []);
+  return [...oneNodeWarnings(app, storage), ...ownershipWarnings(app, storage.classes, drivers?.items ?? [])];
 }
 
 function blockers(app: App, storage: Storage): string[] {

@@ -70,7 +70,7 @@ import { observePreflight } from './observe-preflight.ts';
 import { hasNewSettings } from './observe-settings.ts';
 import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
-import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
+import { changeProblems, oneNodeWarnings, storageIn } from '../volumes/volume-problems.ts';
 import { commitsAlone, failedOverFrom } from '../../../database/cluster/lease.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
@@ -156,7 +156,13 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     instances,
     handOvers,
     database,
-    redundancy: observeRedundancy({ database, deployments, pods, nodes }),
+    redundancy: observeRedundancy({
+      database,
+      deployments,
+      pods,
+      nodes,
+      tied: oneNodeWarnings(active.app, storageIn(view, input)),
+    }),
     ...defined({
       ledger: ledgerObservation(input, pods, silent),
       load,

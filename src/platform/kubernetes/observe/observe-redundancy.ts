@@ -12,15 +12,17 @@ export interface RedundancyInput {
   /** All pods of the application. */
   readonly pods: readonly Pod[];
   readonly nodes: readonly Node[];
+  /** A warning for each volume that keeps its pods on one node. */
+  readonly tied?: readonly string[];
 }
 
 export function observeRedundancy(input: RedundancyInput): RedundancyObservation {
-  const { database, pods, nodes } = input;
+  const { database, pods, nodes, tied = [] } = input;
   const unfinished = pods.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
   const used = new Set(unfinished.map(({ spec }) => spec.nodeName));
   return {
     degraded: [...degradedDatabase(database), ...degraded('router', input), ...degraded('ledger', input)],
-    sharedNodes: sharedNodes(pods, nodes),
+    sharedNodes: sharedNodes(pods, nodes)?.concat(tied),
     ...defined({ silentNodes: nonEmpty([...unreachableNodes(nodes).intersection(used)].toSorted()) }),
   };
 }

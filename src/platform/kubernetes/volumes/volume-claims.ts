@@ -24,20 +24,27 @@ export function claimName(app: App, { name, services: [service = ''] }: Volume, 
 }
 
 /** A StatefulSet creates the claims of per-instance volumes. These exist before the migrations, whose command may mount them. */
-export function volumeObjects(app: App, namespace: string): DesiredObject[] {
+export function volumeObjects(app: App, namespace: string, oneNode: readonly string[] = []): DesiredObject[] {
   return (app.volumes ?? [])
     .filter(({ perInstance }) => !perInstance)
     .map((volume) => ({
       phase: 'database',
       part: 'volumes',
-      manifest: claimManifest(app, volume, { namespace }),
+      manifest: claimManifest(app, volume, { namespace, isOnOneNode: oneNode.includes(volume.name) }),
     }));
+}
+
+interface ClaimOptions {
+  readonly namespace: string;
+  readonly ordinal?: number | undefined;
+  /** Whether the pods that share it are kept on one node. */
+  readonly isOnOneNode?: boolean;
 }
 
 export function claimManifest(
   app: App,
   volume: Volume,
-  { namespace, ordinal }: { readonly namespace: string; readonly ordinal?: number | undefined },
+  { namespace, ordinal, isOnOneNode = false }: ClaimOptions,
 ): Manifest {
   const {
     size,
@@ -51,7 +58,7 @@ export function claimManifest(
     { namespace, labels },
     {
       spec: {
-        accessModes: [isUsedByMany(app, volume) ? SHARED : 'ReadWriteOnce'],
+        accessModes: [isUsedByMany(app, volume) && !isOnOneNode ? SHARED : 'ReadWriteOnce'],
         ...defined({ storageClassName }),
         resources: { requests: { storage: binarySize(size) } },
       },

@@ -40,6 +40,7 @@ const SINGLE_NODE_PROVISIONERS: ReadonlySet<string> = new Set([
 const CEPH_BLOCKS = 'rbd.csi.ceph.com';
 /** These make a new volume writable for any user. */
 const OPEN_PROVISIONERS: ReadonlySet<string> = new Set(['efs.csi.aws.com', 'file.csi.azure.com']);
+const ONE_POD = 'ReadWriteOncePod';
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
@@ -79,11 +80,12 @@ export function ownershipWarnings(
   drivers: readonly KubeObject[],
 ): string[] {
   return (app.volumes ?? []).flatMap((volume) => {
-    const { provisioner = '' } = classOf(volume, classes) ?? {};
+    const found = classOf(volume, classes);
+    const { provisioner = '' } = found ?? {};
     const driver = drivers.find(({ metadata }) => metadata.name === provisioner);
     const isWritable =
       valueAt(driver, 'spec', 'fsGroupPolicy') === 'File' || OPEN_PROVISIONERS.has(provisioner);
-    return driver === undefined || isWritable || !isUsedByMany(app, volume)
+    return driver === undefined || isWritable || !mayShare(found) || !isUsedByMany(app, volume)
       ? []
       : `${keyOf(volume)}: the driver ${provisioner} does not apply fsGroup to shared volumes, so only root may be able to write there. ` +
           "Set fsGroupPolicy: File in that CSIDriver, or give the folder to the service's user once";
@@ -106,53 +108,57 @@ export function changeProblems(app: App, { claims, classes }: Storage): string[]
   return [...new Set(problems)];
 }
 
-/** Returns why instances on different nodes could not mount the volumes that they share. */
-export function sharingProblems(app: App, { claims, classes }: Storage): string[] {
+/** Returns the names of the volumes that several pods share, although only one node can mount them. An existing claim decides. */
+export function oneNodeVolumes(app: App, { claims, classes }: Storage): string[] {
   const existing = volumeClaims(app, claims);
+  const isShareable = (volume: Volume): boolean => {
+    const claim = existing.find((one) => one.volume === volume)?.claim;
+    return claim === undefined ? mayShare(classOf(volume, classes)) : hasMode(claim, SHARED);
+  };
   return (app.volumes ?? [])
-    .filter((volume) => isUsedByMany(app, volume))
-    .flatMap((volume) => {
-      const claim = existing.find((one) => one.volume === volume)?.claim;
-      return (
-        (claim === undefined ? unshareableClass(volume, classes) : unshareableClaim(volume, claim)) ?? []
-      );
-    });
+    .filter((volume) => isUsedByMany(app, volume) && !isShareable(volume))
+    .map(({ name }) => name);
 }
 
-/** @throws UserError, because a release would wait for ever for a volume that is attached elsewhere */
+/** Tells the price of each volume that keeps its pods on one node. */
+export function oneNodeWarnings(app: App, storage: Storage): string[] {
+  const names = oneNodeVolumes(app, storage);
+  const others = storage.classes.filter(mayShare).map(({ metadata }) => metadata.name);
+  const hint = others.length === 0 ? 'such as one for NFS' : `perhaps ${others.join(' or ')}`;
+  return (app.volumes ?? [])
+    .filter(({ name }) => names.includes(name))
+    .map(
+      (volume) =>
+        `${keyOf(volume)}: ${usersOf(volume)} run on one node, because only one can mount this volume. They cannot outgrow that ` +
+        `node, and are down while it is drained or lost. To spread them, move the files to a new volume whose storageClass has ${SHARED}, ${hint}`,
+    );
+}
+
+/** Returns why several pods could not mount a volume that they share, even on one node. */
+export function sharingProblems(app: App, { claims }: Storage): string[] {
+  return volumeClaims(app, claims)
+    .filter(({ volume, claim }) => isUsedByMany(app, volume) && hasMode(claim, ONE_POD))
+    .map(
+      ({ volume, claim }) =>
+        `${keyOf(volume)}: ${usersOf(volume)} would share this volume, but its claim ${claim.metadata.name} was created with ` +
+        `${ONE_POD}, which cannot be changed. Keep one service with instances: { min: 1, max: 1 } and ` +
+        'strategy: recreate, or give the volume a new name and copy the files',
+    );
+}
+
+/** @throws UserError, because a release would wait for ever for a volume that another pod has */
 export function requireSharing(app: App, storage: Storage): void {
   const problems = sharingProblems(app, storage);
   if (problems.length > 0) throw new UserError(problems.join('\n'));
 }
 
-function mayShare({ provisioner = '' }: StorageClass): boolean {
+function hasMode({ spec }: PersistentVolumeClaim, mode: string): boolean {
+  return spec?.accessModes?.includes(mode) === true;
+}
+
+function mayShare(storageClass: StorageClass | undefined): boolean {
+  const { provisioner = '' } = storageClass ?? {};
   return !SINGLE_NODE_PROVISIONERS.has(provisioner) && !provisioner.endsWith(CEPH_BLOCKS);
-}
-
-function unshareableClass(volume: Volume, classes: readonly StorageClass[]): string | undefined {
-  const found = classOf(volume, classes);
-  if (found === undefined || mayShare(found)) return undefined;
-  const others = classes.filter(mayShare).map(({ metadata }) => metadata.name);
-  const hint = others.length === 0 ? 'such as one for NFS' : `perhaps one of ${listed(others)}`;
-  return [
-    `${keyOf(volume)}: ${usersOf(volume)} share this volume, but the storage class ${found.metadata.name} (${found.provisioner}) attaches it to one node only. Choose one:`,
-    `  - a storageClass with ${SHARED}, ${hint}`,
-    ...(volume.services.length > 1
-      ? ['  - a volume with its own name for each service, and for each of them:']
-      : []),
-    '  - perInstance: true, which gives each instance its own volume',
-    '  - one instance: instances: { min: 1, max: 1 } with strategy: recreate',
-  ].join('\n');
-}
-
-function unshareableClaim(volume: Volume, { metadata, spec }: PersistentVolumeClaim): string | undefined {
-  const { accessModes = [] } = spec ?? {};
-  if (accessModes.includes(SHARED)) return undefined;
-  return (
-    `${keyOf(volume)}: ${usersOf(volume)} would share this volume, but its claim ${metadata.name} was created with ` +
-    `${accessModes.join(', ')}, which cannot be changed. Keep one service with instances: { min: 1, max: 1 } and ` +
-    'strategy: recreate, or give the volume a new name and copy the files'
-  );
 }
 
 function usersOf({ services }: Volume): string {

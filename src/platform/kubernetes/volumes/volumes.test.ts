@@ -12,7 +12,13 @@ import { AGENT_LABEL, agentName } from './agent-job.ts';
 import { claimChanges } from './claim-changes.ts';
 import { planAgents, stoppedServices, type AgentsPlan } from './plan-agents.ts';
 import { changedOwners } from './volume-claims.ts';
-import { changeProblems, sharingProblems, type Storage } from './volume-problems.ts';
+import {
+  changeProblems,
+  oneNodeVolumes,
+  oneNodeWarnings,
+  sharingProblems,
+  type Storage,
+} from './volume-problems.ts';
 
 const REF = { namespace: 'shop', name: 'blog' };
 const OWNER = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', name: 'blog', uid: 'app' };
@@ -45,17 +51,23 @@ function storage(...claims: PersistentVolumeClaim[]): Storage {
   return { claims, classes: [{ ...disk, provisioner: 'ebs.csi.aws.com', allowVolumeExpansion: true }, nfs] };
 }
 
-test('each alternative that the refusal of a shared volume names is accepted', () => {
-  assert.match(sharingProblems(blog(), storage()).join(), /class disk \(ebs.csi.aws.com\)[^]*one of nfs\n/);
+test('a shared volume of a class for one node keeps its pods there, and the warning names a better class', () => {
+  assert.deepEqual([oneNodeVolumes(blog(), storage()), sharingProblems(blog(), storage())], [['files'], []]);
+  assert.match(
+    oneNodeWarnings(blog(), storage()).join(),
+    /of web run on one node.*drained or lost.*perhaps nfs$/,
+  );
   for (const app of [blog({}, { storageClass: 'nfs' }), blog({}, { perInstance: true }), blog(ALONE)])
-    assert.deepEqual(sharingProblems(app, storage()), []);
+    assert.deepEqual(oneNodeWarnings(app, storage()), []);
 });
 
-test('an existing claim decides whether a volume can be shared, whatever its class', () => {
-  assert.deepEqual(sharingProblems(blog(), storage(claim('blog-volume-files', 'ReadWriteMany'))), []);
+test('an existing claim decides how a volume can be shared, whatever its class', () => {
+  const existing = (mode: string): Storage => storage(claim('blog-volume-files', mode));
+  assert.deepEqual(oneNodeVolumes(blog(), existing('ReadWriteMany')), []);
+  assert.deepEqual(oneNodeVolumes(blog({}, { storageClass: 'nfs' }), existing('ReadWriteOnce')), ['files']);
   assert.match(
-    sharingProblems(blog(), storage(claim('blog-volume-files'))).join(),
-    /was created with ReadWriteOnce, which cannot be changed/,
+    sharingProblems(blog(), existing('ReadWriteOncePod')).join(),
+    /was created with ReadWriteOncePod, which cannot be changed/,
   );
 });
 
