@@ -3,7 +3,7 @@ import { deflateSync } from 'node:zlib';
 import type { Archive } from '../../src/backup/archive/archive.ts';
 import type { Leg } from '../../src/backup/archive/history.ts';
 import { chainOf, transactionsOf } from '../../src/backup/archive/read-log.ts';
-import type { ObjectStore } from '../../src/backup/store/object-store.ts';
+import { Locked, type ObjectStore } from '../../src/backup/store/object-store.ts';
 import { MAGIC, type Transaction } from '../../src/database/backup/binlog-events.ts';
 
 function event(type: number, body: Buffer): Buffer {
@@ -69,6 +69,8 @@ async function* replayedIn(
 export class MemoryStore implements ObjectStore {
   readonly location = 'memory';
   readonly objects = new Map<string, Buffer>();
+  /** Stands for a bucket's lock. */
+  isLocked: (name: string) => boolean = () => false;
 
   async create(name: string, content: Uint8Array | AsyncIterable<Uint8Array>): Promise<boolean> {
     const chunks: Uint8Array[] = [];
@@ -92,6 +94,7 @@ export class MemoryStore implements ObjectStore {
   }
 
   async remove(name: string): Promise<void> {
+    if (this.objects.has(name) && this.isLocked(name)) throw new Locked(`${name} is locked`);
     this.objects.delete(name);
   }
 }

@@ -180,6 +180,20 @@ test('retention deletes the rest, but not while a restore holds the archive', as
   await assert.rejects(story.restored(30), /before the start of the archive/);
 });
 
+test('under a lock that outlasts the period, retention deletes what it can, breaks no backup that stays, and says why', async () => {
+  const story = await Story.of(['write', 'base', 'write', 'base', 'write']);
+  const retain = async (): Promise<number> => applyRetention(await History.read(story.archive), 5, story.now);
+  const bases = async (): Promise<number[]> => (await story.archive.bases()).map(({ time }) => time);
+  await story.store.create('base/failed.mbstream', Buffer.from('x'));
+  story.store.isLocked = (name) => name.startsWith('base/') && !name.includes('1000020');
+  await assert.rejects(retain(), /keeps backups for longer than backup.keep/);
+  assert.deepEqual([await bases(), story.store.objects.has(entryName(1))], [[40, 60], false]);
+  assert.deepEqual((await story.restored(50))[0], [1, 2, 3, 4, 5]);
+  story.store.isLocked = (name) => name.includes('failed');
+  await retain();
+  assert.deepEqual(await bases(), [60]);
+});
+
 test('a time within an entry has only the earlier transactions, and one outside the archive is refused', async () => {
   const story = await Story.of(['write', 'gap']);
   assert.deepEqual([await story.restored(27), await story.restored(29)], [[[1]], [[1, 2]]]);

@@ -91,6 +91,19 @@ test('old entries become one object for each range, which tar opens, and are rea
   assert.deepEqual(await findMissing(history, history.bases[0]), []);
 });
 
+test('a merge goes on to the next range although a lock keeps the entries, which retention deletes later', async () => {
+  const store = copyOf(original);
+  await archiveOn(store).upgradeFormat('shop');
+  store.isLocked = () => true;
+  await merge(store);
+  assert.deepEqual([namesIn(store, 'merged').length, namesIn(store, 'log').length], [2, LAST]);
+  await requireWhole(store);
+  store.isLocked = () => false;
+  await addBase(store, LAST - 1);
+  await applyRetention(await History.read(archiveOn(store)), 0, 0);
+  assert.equal(namesIn(store, 'log').length, 2);
+});
+
 test('recent entries stay, and so does everything while a restore reads the archive', async () => {
   const early = { ...(head ?? assert.fail()), time: (RANGE_ENTRIES + 1) * MERGE_AFTER - 1 };
   assert.deepEqual((await merge(copyOf(original), early)).objects, original.objects);

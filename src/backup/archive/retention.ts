@@ -8,9 +8,13 @@ import { baseNames, compactTime, numberIn, rangeOf, type Base } from './format.t
 import type { History } from './history.ts';
 import { holeName } from './hole-names.ts';
 import { isIntact } from './holes.ts';
+import { Locked, unlessLocked } from '../store/object-store.ts';
+import { expiredRequests } from './promotion-requests.ts';
 
 /** A hold expires, because its process may be killed. All values are in ms. */
 const HOLD = { expiry: 3_600_000, renewal: 600_000 } as const;
+/** A hold that a lock keeps is ended by an object with its name and this suffix. */
+const ENDED = '.ended';
 /** Holds are checked again after this many deletions, or after each batch. */
 const DELETIONS_AT_ONCE = 50;
 const BATCH = 1_000;
@@ -30,7 +34,11 @@ export async function holdArchive(
   return {
     async [Symbol.asyncDispose]() {
       clearInterval(timer);
-      for (const name of names) await store.remove(name).catch(() => undefined);
+      for (const name of names)
+        await store
+          .remove(name)
+          .catch((error: unknown) => error instanceof Locked && store.create(name + ENDED, Buffer.from('\n')))
+          .catch(() => undefined);
     },
   };
 }
@@ -68,32 +76,44 @@ async function newestBefore(
  * @param keep the retention period, in ms
  * @param now only tells how old a hold is
  * @returns how many objects were deleted
+ * @throws Locked after deleting what it can, if the bucket keeps a base backup for longer than `keep`
  */
 export async function applyRetention(history: History, keep: number, now: number): Promise<number> {
-  const { store } = history.archive;
+  const { archive, bases } = history;
+  const { store } = archive;
+  const needed = await oldestNeeded(history, keep);
   let deleted = 0;
-  for await (const names of inGroups(expired(history, keep), store.removeAll && BATCH)) {
-    if (await isHeld(history.archive, now)) break;
-    // A base backup stops counting before anything that it needs is gone.
-    const inOrder = store.removeAll === undefined ? names : names.filter((name) => name.startsWith('base/'));
-    for (const name of inOrder) await store.remove(name);
-    await store.removeAll?.(names.filter((name) => !inOrder.includes(name)));
-    deleted += names.length;
+  // A base backup stops counting before anything that it needs is gone. One that is locked keeps all that comes after it.
+  for (const { id } of bases.slice(0, needed === undefined ? 0 : bases.indexOf(needed))) {
+    if (await isHeld(archive, now)) return deleted;
+    if (!(await unlessLocked(store.remove(baseNames(id).note)))) break;
+    deleted += 1;
   }
-  return deleted;
+  const oldest = needed && bases[deleted];
+  for await (const names of inGroups(expired(history, oldest), store.removeAll && BATCH)) {
+    if (await isHeld(archive, now)) break;
+    if (store.removeAll === undefined)
+      for (const name of names) deleted += Number(await unlessLocked(store.remove(name)));
+    else if (await unlessLocked(store.removeAll(names))) deleted += names.length;
+  }
+  if (oldest === needed) return deleted;
+  throw new Locked(
+    `${store.location} keeps backups for longer than backup.keep. Raise that, or shorten the bucket's lock or retention policy`,
+  );
 }
 
-async function* expired(history: History, keep: number): AsyncGenerator<string, void> {
+/** @param oldest the first base backup that stays, if that may be a later one than the first */
+async function* expired(history: History, oldest: Base | undefined): AsyncGenerator<string, void> {
   const { archive, bases, holes } = history;
-  const oldest = await oldestNeeded(history, keep);
   const kept = bases.slice(oldest === undefined ? 0 : bases.indexOf(oldest));
-  yield* expiredBases(archive, bases.slice(0, bases.length - kept.length));
+  yield* unnotedBases(archive, bases.slice(0, bases.length - kept.length));
   if (oldest === undefined) return;
   yield* numberedBelow(archive, 'log', oldest.entry);
   yield* numberedBelow(archive, 'merged', rangeOf(oldest.entry).first);
   yield* await expiredStates(history, oldest);
   for await (const name of archive.store.list('verified'))
     if (name < `verified/${compactTime(oldest.startedAt)}`) yield name;
+  yield* expiredRequests(archive, oldest.time);
   for (const hole of holes)
     if (hole.kind === 'log' ? hole.last < oldest.entry : kept.every(({ id }) => id !== hole.id))
       yield holeName(hole);
@@ -108,10 +128,9 @@ async function expiredStates(history: History, oldest: Base): Promise<string[]> 
   return states.filter((name) => !named.includes(name));
 }
 
-/** The notes come first. Data without a note is that of a base backup which failed. */
-async function* expiredBases({ store }: Archive, gone: readonly Base[]): AsyncGenerator<string, void> {
+/** Data without a note is that of a base backup which has expired or failed. A listing may still show a deleted note. */
+async function* unnotedBases({ store }: Archive, gone: readonly Base[]): AsyncGenerator<string, void> {
   const notes = gone.map(({ id }) => baseNames(id).note);
-  yield* notes;
   const names = new Set<string>();
   for await (const name of store.list('base')) if (!notes.includes(name)) names.add(name);
   for (const name of names)
@@ -131,12 +150,15 @@ async function* numberedBelow(
 
 /** The time in a hold's name comes from another clock, so its age counts from when this process first saw it. */
 export async function isHeld({ store, seenHolds }: Archive, now: number): Promise<boolean> {
-  let isAnyValid = false;
-  for await (const name of store.list('hold')) {
+  const names = new Set<string>();
+  for await (const name of store.list('hold')) names.add(name);
+  let [isAnyValid, mayRemove] = [false, true];
+  for (const name of names) {
     const seenAt = seenHolds.get(name) ?? now;
     seenHolds.set(name, seenAt);
-    if (now - seenAt < HOLD.expiry) isAnyValid = true;
-    else await store.remove(name);
+    if (now - seenAt < HOLD.expiry && !name.endsWith(ENDED) && !names.has(name + ENDED)) isAnyValid = true;
+    // The oldest comes first, so those after a locked one are locked too.
+    else mayRemove &&= await unlessLocked(store.remove(name));
   }
   return isAnyValid;
 }

@@ -47,6 +47,8 @@ export interface HealthFacts {
   readonly baseFailure?: { readonly since: number; readonly problem: string } | undefined;
   readonly volumes?: VolumeFacts | undefined;
   readonly stateProblem?: string | undefined;
+  /** Why retention has failed repeatedly. New backups do not depend on it. */
+  readonly retentionProblem?: string | undefined;
   readonly verification?: Verification | undefined;
 }
 
@@ -55,7 +57,11 @@ export function backupHealth(facts: HealthFacts): Pick<BackupStatus, 'state' | '
   if (problem !== undefined) return { state: 'failed', problem };
   if (facts.archivedUntil < facts.startedAt) return { state: 'starting' };
   const hasFiles = facts.volumes === undefined || facts.volumes.lastRound !== undefined;
-  return { state: facts.hasBase && hasFiles ? 'ready' : 'preparing' };
+  const state = facts.hasBase && hasFiles ? 'ready' : 'preparing';
+  const { retentionProblem } = facts;
+  return retentionProblem === undefined
+    ? { state }
+    : { state, problem: `expired backups are not deleted: ${retentionProblem}` };
 }
 
 function volumeStall({ now, volumes, skew = 0 }: HealthFacts): string | undefined {

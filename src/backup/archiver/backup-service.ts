@@ -169,6 +169,7 @@ export class BackupService {
       baseFailure,
       volumes: volumes.facts,
       stateProblem: state.problem,
+      retentionProblem: maintenance.retention.problem ?? volumes.retention.problem,
       verification: known?.verification,
     };
     return {

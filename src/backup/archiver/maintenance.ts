@@ -22,6 +22,7 @@ import type { HealthFacts } from './backup-health.ts';
 import type { LogArchiver } from './log-archiver.ts';
 import { followsFailover, isSuspect, mayBegin, uncovered } from './owed-base.ts';
 import { takeBase } from './take-base.ts';
+import { RetentionRuns } from './retention-runs.ts';
 
 export interface MaintenanceDependencies {
   readonly installation: Installation;
@@ -58,7 +59,7 @@ export class Maintenance {
   #wake = new AbortController();
   #failures = 0;
   #retryAt = 0;
-  #retainedAt = 0;
+  readonly retention: RetentionRuns = new RetentionRuns();
   readonly #merger: LogMerger;
   #mergeFailedAt = -Infinity;
   #verifiedAt = 0;
@@ -161,7 +162,7 @@ export class Maintenance {
   }
 
   async #routine(known: Known, signal: AbortSignal): Promise<void> {
-    if (this.#deps.now() - this.#retainedAt > TIMING.retention) await this.#retain();
+    if (this.retention.isDue(this.#deps.now(), TIMING.retention)) await this.#retain();
     else if (this.#isVerificationDue(known)) await this.#verify(signal);
     else if (!(await this.#merge(known, signal))) await this.#checkBase(known);
   }
@@ -262,13 +263,14 @@ export class Maintenance {
     log(`has stored the base backup ${base.id} (${megabytes(base.bytes)})`);
     await this.refresh();
     for (const { resolve } of this.#requests.splice(0, count)) resolve(base);
-    [this.#retainedAt, this.#owedSince] = [0, undefined];
+    this.#owedSince = undefined;
+    this.retention.makeDue();
   }
 
-  /** A failure here endangers no backup, so it is only logged. */
+  /** A failure here endangers no backup, so it is only a warning. */
   async #retain(): Promise<void> {
     const { installation, now, log, reopen } = this.#deps;
-    this.#retainedAt = now();
+    let problem: string | undefined;
     try {
       let history = await this.refresh();
       const { head, bases } = history;
@@ -282,7 +284,12 @@ export class Maintenance {
       log(`retention has deleted ${counted(deleted, 'object')}`);
       await this.refresh();
     } catch (error) {
-      log(`retention failed: ${messageOf(error)}`, 'warn');
+      problem = messageOf(error);
+      log(`retention failed: ${problem}`, 'warn');
+      // It may have deleted base backups before it failed.
+      await this.refresh().catch(() => undefined);
+    } finally {
+      this.retention.ended(now(), problem);
     }
   }
 

@@ -11,6 +11,7 @@ import type { SnapshotSummary, TakenSnapshot } from '../volumes/snapshots/take-s
 import { VolumeFollower, type Round } from '../volumes/snapshots/volume-follower.ts';
 import type { VolumeFacts } from './backup-health.ts';
 import { hasTicked, type Maintenance, type MaintenanceDependencies } from './maintenance.ts';
+import { RetentionRuns } from './retention-runs.ts';
 
 /** All values are in ms. `listing` is how often it looks for volumes that have appeared, gone, or come into use. */
 const TIMING = { poll: 500, idle: 60_000, listing: 10_000, retention: 6 * 3_600_000 } as const;
@@ -46,7 +47,7 @@ export class VolumeKeeper {
   readonly #listing: Attempts = { triedAt: -Infinity, failures: 0, failure: undefined };
   #listedAt: number | undefined;
   #wake = new AbortController();
-  #retainedAt = 0;
+  readonly retention: RetentionRuns = new RetentionRuns();
   #sweep: Sweep | undefined;
 
   constructor(deps: Omit<MaintenanceDependencies, 'reopen'>, maintenance: Pick<Maintenance, 'known'>) {
@@ -261,24 +262,27 @@ export class VolumeKeeper {
     }
   }
 
-  /** Files stay restorable as far back as the database does. A failure here endangers no backup, so it is only logged. */
+  /** Files stay restorable as far back as the database does. A failure here endangers no backup, so it is only a warning. */
   async #retain(signal: AbortSignal): Promise<void> {
     const { archive, installation, now, log } = this.#deps;
     const { keep, volumes } = installation.settings;
     const firstBase = this.#maintenance.known?.firstBase;
-    const isDue = now() - this.#retainedAt >= Math.min(keep, TIMING.retention);
+    const isDue = this.retention.isDue(now(), Math.min(keep, TIMING.retention));
     if (firstBase === undefined || this.#sweep !== undefined || !isDue) return;
     const sweep = (this.#sweep = new Sweep());
+    let problem: string | undefined;
     try {
       const inUse = await this.#reportTo(sweep);
       const start = Math.min(firstBase.time, now() - keep);
       const deleted = await retainSnapshots(archive, { start, volumes, now: now(), inUse, signal }, sweep);
       if (deleted > 0) log(`retention has deleted ${counted(deleted, 'object')} of volumes`);
     } catch (error) {
-      if (!signal.aborted) log(`the retention of snapshots failed: ${messageOf(error)}`, 'warn');
+      problem = messageOf(error);
+      if (!signal.aborted) log(`the retention of snapshots failed: ${problem}`, 'warn');
       if (error instanceof DamagedArchive) for (const one of this.#all) one.isSuspect = true;
     } finally {
-      [this.#sweep, this.#retainedAt] = [undefined, now()];
+      this.#sweep = undefined;
+      this.retention.ended(now(), problem);
     }
   }
 

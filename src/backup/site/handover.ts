@@ -22,13 +22,14 @@ import { sha256 } from '../../base/digest.ts';
 import { UNCERTAIN } from '../../database/site/fence.ts';
 import type { Installation } from '../installation.ts';
 import { positionOn } from './site-database.ts';
+import { unlessLocked } from '../store/object-store.ts';
+import { REQUEST, REQUEST_PERIOD, requestName } from '../archive/promotion-requests.ts';
 
-export const REQUEST = 'site/request.json';
 /** A primary site ignores a request after this many ms, because whoever made it may be gone. */
 export const REQUEST_LIFE = 30_000;
 
 /** `time` is that of the last entry that the replica has seen, so the sites' clocks need not agree. */
-export const requestSchema = z.object({
+const requestSchema = z.object({
   id: z.string(),
   segment: z.int(),
   time: z.number(),
@@ -38,8 +39,32 @@ export const requestSchema = z.object({
 export type PromotionRequest = z.infer<typeof requestSchema>;
 
 /** Pure. */
-export function isCurrent({ id, segment, time }: PromotionRequest, head: Entry): boolean {
+function isCurrent({ id, segment, time }: PromotionRequest, head: Entry): boolean {
   return segment === head.segment && head.time - time < REQUEST_LIFE && id !== head.site?.refused?.id;
+}
+
+/** Returns false if another request has the name, so that this one must be tried again. */
+export async function writeRequest(archive: Archive, request: PromotionRequest): Promise<boolean> {
+  const isFree = await unlessLocked(archive.store.remove(REQUEST));
+  return archive.createNote(isFree ? REQUEST : requestName(request.time), request);
+}
+
+/** Returns a current request, other than the one with the id `refused`. */
+export async function readRequest(
+  archive: Archive,
+  head: Entry,
+  refused: string | undefined,
+): Promise<PromotionRequest | undefined> {
+  const periods = Array.from(
+    { length: REQUEST_LIFE / REQUEST_PERIOD },
+    (_, index) => head.time - index * REQUEST_PERIOD,
+  );
+  for (const name of [REQUEST, ...periods.map(requestName)]) {
+    const request = await archive.note(name, requestSchema);
+    if (request === undefined && name === REQUEST) break;
+    if (request !== undefined && request.id !== refused && isCurrent(request, head)) return request;
+  }
+  return undefined;
 }
 
 /** The digest is stored unencrypted. It includes the backup key, so it helps nobody to guess a secret. */
@@ -55,7 +80,7 @@ export async function checkedAt(archive: Archive, entry: Entry): Promise<Checked
 /** @throws unless this site may write to the store, as its promotion has to */
 export async function probeWrites(archive: Archive): Promise<void> {
   await archive.createNote('site/probe.json', {});
-  await archive.store.remove('site/probe.json');
+  await unlessLocked(archive.store.remove('site/probe.json'));
 }
 
 /**

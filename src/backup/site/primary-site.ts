@@ -4,15 +4,7 @@ import { requirePrimary } from '../restore/swap.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
 import type { FenceKeeper } from './fence-keeper.ts';
-import {
-  type PromotionRequest,
-  appendRelease,
-  checkedAt,
-  requestSchema,
-  isCurrent,
-  REQUEST,
-  isOwnEntry,
-} from './handover.ts';
+import { type PromotionRequest, appendRelease, checkedAt, readRequest, isOwnEntry } from './handover.ts';
 import { changeSince } from './requests.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { BackupService } from '../archiver/backup-service.ts';
@@ -99,10 +91,8 @@ export class PrimarySite implements WriterSite {
   }
 
   async #request(): Promise<PromotionRequest | undefined> {
-    const request = await (this.#archive ??= await this.#deps.open()).note(REQUEST, requestSchema);
-    return request && this.head && request.id !== this.#refused?.id && isCurrent(request, this.head)
-      ? request
-      : undefined;
+    const archive = (this.#archive ??= await this.#deps.open());
+    return this.head && readRequest(archive, this.head, this.#refused?.id);
   }
 
   /** A site learns that it has lost its role when its next entry's number is taken. An idle one appends nothing, so it checks here. */

@@ -12,16 +12,17 @@ import { erasuresAfter } from '../restore/later-writes.ts';
 import type { RestorePlan } from '../restore/plan-restore.ts';
 import type { Work } from '../restore/work.ts';
 import type { FileMirror } from './file-mirror.ts';
-import { appendPromotion, appendRelease, checkedAt, REQUEST } from './handover.ts';
+import { appendPromotion, appendRelease, checkedAt, writeRequest } from './handover.ts';
 import { isAt } from './position.ts';
 import type { SiteDependencies } from './primary-site.ts';
 import type { PromotionFacts, PromotionStep } from './promotion-steps.ts';
 import type { ReplicaSite } from './replica-site.ts';
 import type { Checked, StoredPromotion } from './requests.ts';
 import { positionOn, siteServer } from './site-database.ts';
+import { REQUEST, REQUEST_PERIOD } from '../archive/promotion-requests.ts';
 
 /** All values are in ms. */
-const TIMING = { base: 1_000, renewal: 10_000 } as const;
+const TIMING = { base: 1_000 } as const;
 /** A request's statements travel in its URL. */
 const STATEMENTS_AT_ONCE = 10;
 
@@ -71,6 +72,7 @@ export class PromotionAttempt {
     }
   }
 
+  /** A request that a lock keeps expires instead. */
   async withdraw(): Promise<void> {
     if (this.#askedAt > -Infinity) await this.#archive?.store.remove(REQUEST).catch(() => undefined);
   }
@@ -108,11 +110,9 @@ export class PromotionAttempt {
   async #ask(archive: Archive, { request: { id, checked }, work }: Task): Promise<void> {
     const { segment, time } = this.site.tail.head;
     work.progress('waiting for the primary site to stop, and to archive the rest');
-    if (time - this.#askedAt > TIMING.renewal) {
+    if (time - this.#askedAt > REQUEST_PERIOD) {
       const { url } = work.installation.settings.site ?? {};
-      await archive.store.remove(REQUEST);
-      await archive.createNote(REQUEST, { id, segment, time, url, checked });
-      this.#askedAt = time;
+      if (await writeRequest(archive, { id, segment, time, url, checked })) this.#askedAt = time;
     }
     await this.site.tail.refresh();
   }

@@ -15,8 +15,13 @@ export interface TokenSource {
   readonly advice: string;
 }
 
-/** @returns a function that returns the header `authorization` */
-export function bearerTokens(source: TokenSource, options: ClientOptions): () => Promise<string> {
+export interface BearerTokens {
+  /** Returns the header `authorization`. */
+  header(): Promise<string>;
+  forget(): void;
+}
+
+export function bearerTokens(source: TokenSource, options: ClientOptions): BearerTokens {
   const client = new StoreClient(
     { ...options, location: 'the identity service', work: undefined, ...(source.isLocal && { env: {} }) },
     {
@@ -39,10 +44,16 @@ export function bearerTokens(source: TokenSource, options: ClientOptions): () =>
       throw error instanceof TransientFailure ? new TransientFailure(message) : new OperationError(message);
     }
   };
-  return () => {
-    // Requests that are sent meanwhile wait for the same token.
-    if (current === undefined || Date.now() >= renewAt) [renewAt, current] = [Infinity, fetchToken()];
-    return current;
+  return {
+    header() {
+      // Requests that are sent meanwhile wait for the same token.
+      if (current === undefined || Date.now() >= renewAt) [renewAt, current] = [Infinity, fetchToken()];
+      return current;
+    },
+    forget() {
+      // A token that is on its way is newer than the rejected one.
+      if (renewAt !== Infinity) renewAt = 0;
+    },
   };
 }
 

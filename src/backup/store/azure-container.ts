@@ -16,15 +16,15 @@ export interface AzureSettings {
 const API_VERSION = '2023-11-03';
 const RESOURCE = 'https://storage.azure.com/';
 const WRITE_HEADER = 'x-ms-meta-holdfast';
+const LOCKS = ['BlobImmutableDueToPolicy', 'BlobImmutableDueToLegalHold'];
 /** Another writer's commit discards the blocks of this one, and an immutable blob is refused before the condition is looked at. */
-const TAKEN = ['BlobAlreadyExists', 'ConditionNotMet', 'InvalidBlockList', 'BlobImmutableDueToPolicy'];
+const TAKEN = ['BlobAlreadyExists', 'ConditionNotMet', 'InvalidBlockList', ...LOCKS];
 const MISSING = ['BlobNotFound'];
 
 const ADVICE: Protocol['advice'] = [
   [/ContainerNotFound/, 'create the container, or correct backup.to'],
   [/Authentication|AuthorizationFailure/, "check the credentials, and the account's firewall"],
   [/AuthorizationPermission/, 'the identity needs the role Storage Blob Data Contributor'],
-  [/Immutable/, 'no retention policy may outlast backup.keep'],
 ];
 
 export class AzureContainer implements Bucket {
@@ -46,11 +46,13 @@ export class AzureContainer implements Bucket {
         };
         return {
           ...headers,
-          authorization: key ? sharedKey({ ...request, headers }, account, key) : await token(),
+          authorization: key ? sharedKey({ ...request, headers }, account, key) : await token.header(),
         };
       },
       errorIn: ({ status, headers, text }) =>
         status < 300 ? undefined : (headers['x-ms-error-code']?.toString() ?? textsOf('Code', text)[0]),
+      forget: () => token.forget(),
+      locks: LOCKS,
       advice: ADVICE,
     });
   }
@@ -69,12 +71,14 @@ export class AzureContainer implements Bucket {
     const listed: string[] = [];
     for await (const body of parts) {
       const blockid = btoa(`${id}${String(listed.length).padStart(6, '0')}`);
-      await this.client.call({
+      const sent = await this.client.call({
         method: 'PUT',
         url: urlOf(this.#url, key, { comp: 'block', blockid }),
         body,
+        expected: LOCKS,
         signal,
       });
+      if (sent === undefined) return false;
       listed.push(element('Latest', blockid));
     }
     const body = Buffer.from(

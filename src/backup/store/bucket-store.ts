@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { OperationError } from '../../base/errors.ts';
-import type { ObjectStore, WriteOptions } from './object-store.ts';
+import { Locked, unlessLocked, type ObjectStore, type WriteOptions } from './object-store.ts';
 import type { StoreClient, StoreRequest } from './store-client.ts';
 
 /** One attempt to create an object. */
@@ -151,8 +151,14 @@ export class BucketStore implements ObjectStore {
   async removeAll(names: readonly string[]): Promise<void> {
     const keys = names.map((name) => this.#prefix + name);
     if (keys.length === 0 || (await this.#bucket.removeAll?.(keys)) === true) return;
+    const removed: boolean[] = [];
     while (keys.length > 0)
-      await Promise.all(keys.splice(0, CONCURRENCY).map((key) => this.#bucket.remove(key)));
+      removed.push(
+        ...(await Promise.all(
+          keys.splice(0, CONCURRENCY).map((key) => unlessLocked(this.#bucket.remove(key))),
+        )),
+      );
+    if (removed.includes(false)) throw new Locked(`some objects in ${this.location} are still locked`);
   }
 }
 

@@ -18,15 +18,19 @@ import {
 } from './store-client.ts';
 
 const SCOPE = 'https://www.googleapis.com/auth/devstorage.read_write';
-const TAKEN = ['status 412'];
+const LOCKS = ['status 403 (retentionPolicyNotMet)', 'status 403 (objectUnderActiveHold)'];
+const TAKEN = ['status 412', ...LOCKS];
 const MISSING = ['status 404'];
+/** A new VM may only read. */
+const VM_SCOPES = 'storage-rw or cloud-platform';
 
 const ADVICE: Protocol['advice'] = [
   [/NoSuchBucket/, 'create the bucket, or correct backup.to'],
   [/status 401/, 'check the credentials'],
+  [/insufficientPermissions/, `the VM needs the access scope ${VM_SCOPES}, whatever roles its account has`],
   [
     /status 403/,
-    'the account needs the role roles/storage.objectUser, and no retention policy may outlast backup.keep',
+    `the account needs the role roles/storage.objectUser, and a VM also the access scope ${VM_SCOPES}`,
   ],
 ];
 
@@ -47,9 +51,10 @@ export class GoogleBucket implements Bucket {
     this.#objects = `${endpoint}/storage/v1/b/${bucket}/o`;
     this.#uploads = `${endpoint}/upload/storage/v1/b/${bucket}/o`;
     this.client = new StoreClient(options, {
-      authorize: async ({ headers }) => ({ ...headers, authorization: await token() }),
-      errorIn: ({ status, text }) =>
-        status === 404 && text.includes('bucket does not exist') ? 'NoSuchBucket' : undefined,
+      authorize: async ({ headers }) => ({ ...headers, authorization: await token.header() }),
+      forget: () => token.forget(),
+      locks: LOCKS,
+      errorIn,
       advice: ADVICE,
     });
   }
@@ -150,6 +155,13 @@ export class GoogleBucket implements Bucket {
   #urlOf(key: string): string {
     return `${this.#objects}/${encodeURIComponent(key)}`;
   }
+}
+
+/** Only the reason tells a retention policy from a missing role or scope. */
+function errorIn({ status, text }: Reply): string | undefined {
+  if (status === 404 && text.includes('bucket does not exist')) return 'NoSuchBucket';
+  const reason = status === 403 ? /"reason": ?"(\w+)"/.exec(text)?.[1] : undefined;
+  return reason && `status 403 (${reason})`;
 }
 
 function keptBytes({ headers: { range = '' } }: Reply): number {

@@ -31,10 +31,21 @@ export interface ObjectStore {
    * @param after leaves out the names up to this one
    */
   list(folder: string, after?: string): AsyncIterable<string>;
-  /** It is not an error if the object does not exist. */
+  /** It is not an error if the object does not exist. @throws Locked */
   remove(name: string): Promise<void>;
-  /** Removes up to 1,000 objects in any order. Only a store in which that saves time has it. */
+  /** Removes up to 1,000 objects in any order. Only a store in which that saves time has it. @throws Locked after removing the others */
   removeAll?(names: readonly string[]): Promise<void>;
+}
+
+/** The bucket's lock or retention policy keeps an object for now. It covers every object, including holds and requests. */
+export class Locked extends OperationError {}
+
+/** Returns false if a lock has refused the removal. */
+export function unlessLocked(removal: Promise<unknown>): Promise<boolean> {
+  return removal.then(
+    () => true,
+    (error: unknown) => (error instanceof Locked ? false : Promise.reject(error)),
+  );
 }
 
 /** Returns a view of a store through which nothing can be changed. */

@@ -29,8 +29,10 @@ interface Credentials {
 const WRITE_HEADER = 'x-amz-meta-holdfast';
 const VERSION_HEADER = 'x-amz-version-id';
 const ONLY_NEW = { 'if-none-match': '*' };
+/** R2 checks its bucket lock before the condition of a write, and responds with 403 or 409. */
+const LOCKS = ['ObjectLockedByBucketPolicy'];
 /** An upload is gone once it is complete, so that is what a repeated request finds. */
-const TAKEN = ['PreconditionFailed', 'NoSuchUpload'];
+const TAKEN = ['PreconditionFailed', 'NoSuchUpload', ...LOCKS];
 
 const ADVICE: Protocol['advice'] = [
   [/NoSuchBucket/, 'create the bucket, or correct backup.to'],
@@ -69,6 +71,7 @@ export class S3Bucket implements Bucket {
       },
       // The result of DeleteObjects has an Error for each key that was not deleted.
       errorIn: ({ text }) => (text.includes('<Error') ? textsOf('Code', text)[0] : undefined),
+      locks: LOCKS,
       advice: ADVICE,
     });
   }
@@ -85,7 +88,9 @@ export class S3Bucket implements Bucket {
       url: urlOf(this.#url, key, { uploads: '' }),
       headers: { [WRITE_HEADER]: id },
     };
-    const [uploadId = ''] = textsOf('UploadId', (await this.client.call({ ...begin, signal }))?.text);
+    const begun = await this.client.call({ ...begin, expected: LOCKS, signal });
+    if (begun === undefined) return false;
+    const [uploadId = ''] = textsOf('UploadId', begun.text);
     const url = urlOf(this.#url, key, { uploadId });
     let isComplete = false;
     try {
@@ -206,7 +211,7 @@ export class S3Bucket implements Bucket {
     const objects = keys.map((key) => `<Object>${element('Key', key)}</Object>`).join('');
     const body = Buffer.from(`<Delete><Quiet>true</Quiet>${objects}</Delete>`);
     // Single requests then delete what is left, or tell why they cannot.
-    const expected = ['NotImplemented', 'NoSuchKey', 'AccessDenied'];
+    const expected = ['NotImplemented', 'NoSuchKey', 'AccessDenied', ...LOCKS];
     return (
       (await this.client.call({
         method: 'POST',

@@ -11,6 +11,7 @@ import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
 import { proxyFor } from '../../base/proxy.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { connectionPool } from '../../base/tunnel.ts';
+import { Locked } from './object-store.ts';
 
 export interface StoreRequest {
   readonly method: string;
@@ -35,6 +36,10 @@ export interface Protocol {
   authorize(request: StoreRequest): Promise<Record<string, string>>;
   /** Returns the code of the error in a reply, which may have the status 200. */
   errorIn(reply: Reply): string | undefined;
+  /** Drops a token that the store has rejected. */
+  forget?(): void;
+  /** The codes with which a lock or a retention policy refuses a change. */
+  readonly locks?: readonly string[];
   readonly advice: readonly (readonly [codes: RegExp, advice: string])[];
 }
 
@@ -128,10 +133,19 @@ export class StoreClient {
   ): Promise<Result> {
     for (const retry = this.retries(request.signal); ;)
       try {
-        return await use(await this.#send(request));
+        return await use(await this.#sendAuthorized(request));
       } catch (error) {
         await retry(error);
       }
+  }
+
+  /** A token can be revoked before it expires, so a request that is rejected gets one more attempt with a new one. */
+  async #sendAuthorized(request: StoreRequest): Promise<IncomingMessage> {
+    const response = await this.#send(request);
+    if (response.statusCode !== 401 || this.#protocol.forget === undefined) return response;
+    response.resume();
+    this.#protocol.forget();
+    return this.#send(request);
   }
 
   /** Node's fetch can crash the process when a server closes a connection whose response is read slowly. */
@@ -183,6 +197,8 @@ export class StoreClient {
     const code = this.#protocol.errorIn(reply) ?? (isSuccess ? undefined : `status ${status}`);
     if (code === undefined) return reply;
     if (request.expected?.includes(code) === true) return undefined;
+    if (this.#protocol.locks?.includes(code) === true)
+      throw new Locked(`${this.location} refused a request with ${code}: the object is still locked`);
     const message = this.#describe(code);
     throw isSuccess || isTransient(status, code) ? new TransientFailure(message) : new Refusal(message, code);
   }
@@ -207,9 +223,8 @@ function isSuccessOf({ headers = {} }: StoreRequest, status: number): boolean {
   return status < 300 || (status === INCOMPLETE && 'content-range' in headers);
 }
 
-/** S3 responds with 409 to conditional writes that race, and Azure to writes that a retention policy forbids. 507 is a full store. */
+/** S3 responds with 409 to conditional writes that race. 507 is a full store. */
 function isTransient(status: number, code: string): boolean {
-  if (status === 409) return !/Immutable|LegalHold/.test(code);
   if (status >= 500) return status !== 501 && status !== 507;
-  return status === 408 || status === 429 || TRANSIENT_CODES.test(code);
+  return status === 408 || status === 409 || status === 429 || TRANSIENT_CODES.test(code);
 }

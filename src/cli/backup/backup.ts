@@ -84,7 +84,9 @@ function describeStatus(status: CheckedStatus, app: App): string[] {
   const ago = (time: number | undefined): string =>
     time === undefined ? 'never' : `${duration(Math.max(0, now - time))} ago`;
   return [
-    ...(problem === undefined ? [] : [`Backups are failing: ${problem}`]),
+    ...(problem === undefined
+      ? []
+      : [`${status.state === 'ready' ? 'warning' : 'Backups are failing'}: ${problem}`]),
     restorableSentence(status, now),
     ...omitted.map((line) => `warning: ${line}`),
     '',

@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Transform } from 'node:stream';
 import zlib from 'node:zlib';
 import { sleep } from '../../../src/base/sleep.ts';
-import type { ObjectStore } from '../../../src/backup/store/object-store.ts';
+import { Locked, unlessLocked, type ObjectStore } from '../../../src/backup/store/object-store.ts';
 import type { Random } from '../../support/random.ts';
 import type { MemoryStore } from '../made-up-log.ts';
 
@@ -45,7 +45,9 @@ export class SimulatedStore implements ObjectStore {
 
   /** A batch that is interrupted may have removed any of its objects. */
   async removeAll(names: readonly string[]): Promise<void> {
-    for (const name of names.toReversed()) await this.remove(name);
+    let isComplete = true;
+    for (const name of names.toReversed()) isComplete = (await unlessLocked(this.remove(name))) && isComplete;
+    if (!isComplete) throw new Locked('some objects are locked');
   }
 
   read(name: string): ReturnType<ObjectStore['read']> {

@@ -17,7 +17,7 @@ import { nextRestoreNumber } from '../../../src/backup/restore/restore-data.ts';
 import { SimulatedStore } from './simulated-store.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { positionAt } from '../../../src/backup/site/position.ts';
-import { REQUEST } from '../../../src/backup/site/handover.ts';
+import { REQUEST } from '../../../src/backup/archive/promotion-requests.ts';
 import { SiteService } from '../../../src/backup/site/site-service.ts';
 import { readOnly, type ObjectStore } from '../../../src/backup/store/object-store.ts';
 
@@ -171,9 +171,14 @@ export class SitesStory {
     [this.#primary, this.#replica] = [site('east'), site('west')];
   }
 
-  static async run(seed: number, faults: readonly (SiteFault | 'killed at each step')[]): Promise<void> {
+  static async run(
+    seed: number,
+    faults: readonly (SiteFault | 'killed at each step')[],
+    isLocked = false,
+  ): Promise<void> {
     using time = new VirtualTime();
     const story = new SitesStory(time, seed);
+    story.#objects.isLocked = () => isLocked;
     let outcome: { error?: unknown } | undefined;
     time.after(0, () =>
       Promise.race([story.#write(), story.#live(faults)]).then(

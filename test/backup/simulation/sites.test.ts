@@ -27,6 +27,9 @@ test('one site takes writes, a planned promotion loses none, and a forced one re
 test('a stored promotion is finished without its command, whichever site is killed at whichever step', () =>
   SitesStory.run(SEED, ['killed at each step']));
 
+test('promotions work in a bucket whose lock lets nothing be deleted', () =>
+  SitesStory.run(SEED, ['changed', 'planned', 'interrupted', 'abandoned', 'granted late', 'lost'], true));
+
 const BROKEN: Record<string, [sabotage: (t: TestContext) => unknown, fault: SiteFault, finding: RegExp]> = {
   'a former primary site that stays open': [
     (t) => t.mock.method(FenceKeeper.prototype, 'close', async () => undefined),

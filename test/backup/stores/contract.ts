@@ -3,13 +3,16 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { it } from 'node:test';
-import { Archive } from '../../../src/backup/archive/archive.ts';
-import type { ObjectStore } from '../../../src/backup/store/object-store.ts';
+import { Archive, type Entry } from '../../../src/backup/archive/archive.ts';
+import { Locked, type ObjectStore } from '../../../src/backup/store/object-store.ts';
 import { openStore } from '../../../src/backup/store/open-store.ts';
 import { randomFrom } from '../../support/random.ts';
 import { soak } from '../../support/soak.ts';
 import { FAULTS, faultyProxy, type Fault } from './faulty-proxy.ts';
 import type { Received } from './loopback.ts';
+import { holdArchive, isHeld } from '../../../src/backup/archive/retention.ts';
+import { probeWrites, readRequest, writeRequest } from '../../../src/backup/site/handover.ts';
+import type { Lock } from './lock.ts';
 
 export interface Place {
   readonly to: string;
@@ -101,6 +104,62 @@ export function keepsTheContract(place: Place): void {
   });
 
   if (place.endpoint !== undefined) survivesFaults({ ...place, endpoint: place.endpoint });
+}
+
+/** What a bucket must do while a lock or a retention policy covers every new object. */
+export function worksUnderLock(place: Place, lock: Lock): void {
+  const opening = openStore(place, place.env).then(
+    (store) => new Archive(store, { identities: [], recipients: [] }),
+  );
+
+  it('opens an archive again, and finds a locked name taken', async () => {
+    const archive = await opening;
+    for (let count = 0; count < 2; count += 1) await archive.prepare('shop');
+    const { store } = archive;
+    assert.deepEqual(
+      [await store.create('x', large(9)), await store.create('x', large(9)), await store.create('x', X)],
+      [true, false, false],
+    );
+  });
+
+  it('says at once that an object is locked, and removes the others', async () => {
+    const { store } = await opening;
+    await store.create('log/old', X);
+    lock.expire();
+    await store.create('log/new', X);
+    const before = store.requestCount ?? 0;
+    await assert.rejects(store.remove('log/new'), Locked);
+    assert.equal(store.requestCount, before + 1);
+    await assert.rejects(async () => store.removeAll?.(['log/new', 'log/old']), Locked);
+    assert.deepEqual(await namesIn(store, 'log'), ['log/new']);
+  });
+
+  it('is held by neither a finished nor an expired hold, and deletes both later', async () => {
+    const archive = await opening;
+    const hold = await holdArchive(archive);
+    assert.equal(await isHeld(archive, 0), true);
+    await hold[Symbol.asyncDispose]();
+    assert.equal(await isHeld(archive, 0), false);
+    await archive.store.create('hold/1-killed', X);
+    assert.deepEqual([await isHeld(archive, 0), await isHeld(archive, 3_600_000)], [true, false]);
+    lock.expire();
+    await isHeld(archive, 3_600_000);
+    assert.deepEqual(await namesIn(archive.store, 'hold'), []);
+  });
+
+  it('passes on a renewed request for a promotion, and a later one', async () => {
+    const archive = await opening;
+    for (const [id, time] of [
+      ['a', 0],
+      ['a', 40_000],
+      ['b', 900_000],
+    ] as const) {
+      await probeWrites(archive);
+      assert.equal(await writeRequest(archive, { id, segment: 1, time }), true);
+      const head = { segment: 1, time: time + 15_000 } as Entry;
+      assert.partialDeepStrictEqual(await readRequest(archive, head, undefined), { id, time });
+    }
+  });
 }
 
 function survivesFaults(place: Place & { readonly endpoint: string }): void {

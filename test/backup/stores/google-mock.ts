@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { md5 } from '../../../src/backup/store/bucket-store.ts';
 import { download, serve, type Loopback, type Received, type Response } from './loopback.ts';
+import type { Lock } from './lock.ts';
 
 interface About {
   readonly name: string;
@@ -13,10 +14,18 @@ interface About {
 
 const [PAGE, UNIT, TOKEN] = [1_000, 256 * 1024, randomUUID()];
 const json = (value: object): Response => ({ body: JSON.stringify(value) });
+/** cloud.google.com/storage/docs/bucket-lock */
+const RETAINED = { status: 403, ...json({ error: { errors: [{ reason: 'retentionPolicyNotMet' }] } }) };
 
 class GoogleMock {
   readonly #objects = new Map<string, About & { readonly content: Buffer; readonly etag: string }>();
   readonly #sessions = new Map<string, { readonly about: About; kept: Buffer; result?: Response }>();
+
+  readonly #lock: Lock | undefined;
+
+  constructor(lock: Lock | undefined) {
+    this.#lock = lock;
+  }
 
   respond(request: Received): Response {
     const { method, url, headers } = request;
@@ -32,6 +41,7 @@ class GoogleMock {
   #ofObject(name: string, request: Received): Response {
     const { content, metadata, etag } = this.#objects.get(name) ?? {};
     if (content === undefined) return { status: 404, body: 'No such object' };
+    if (request.method === 'DELETE' && this.#lock?.covers(name) === true) return RETAINED;
     if (request.method === 'DELETE') return { status: this.#objects.delete(name) ? 204 : 404 };
     return request.url.searchParams.has('alt')
       ? download(request, content, { etag })
@@ -75,6 +85,7 @@ class GoogleMock {
     if (hash !== md5(content)) return { status: 400 };
     if (this.#objects.has(about.name)) return { status: 412 };
     this.#objects.set(about.name, { ...about, content, etag: randomUUID() });
+    this.#lock?.add(about.name);
     return json(about);
   }
 
@@ -89,8 +100,8 @@ class GoogleMock {
 }
 
 /** With `env`, a client asks this mock for its token, and never the real metadata server. */
-export async function googleMock(): Promise<Loopback & { readonly env: Record<string, string> }> {
-  const mock = new GoogleMock();
+export async function googleMock(lock?: Lock): Promise<Loopback & { readonly env: Record<string, string> }> {
+  const mock = new GoogleMock(lock);
   const server = await serve((request) => mock.respond(request));
   return { ...server, env: { GCE_METADATA_HOST: new URL(server.endpoint).host } };
 }

@@ -1,11 +1,13 @@
 /**
  * S3's API in memory, with the rules that a vendor documents:
  * - R2 refuses an upload unless all parts but the last have one size (developers.cloudflare.com/r2/objects/multipart-objects).
+ * - R2's bucket lock refuses a write or a deletion before any condition is checked (developers.cloudflare.com/r2/api/error-codes).
  * - B2 responds to `If-None-Match` with NotImplemented, and keeps every version (backblaze.com/docs/cloud-storage-s3-compatible-api).
  */
 import { randomUUID } from 'node:crypto';
 import { element, textsOf } from '../../../src/backup/store/xml.ts';
 import { download, serve, type Loopback, type Received, type Response } from './loopback.ts';
+import type { Lock } from './lock.ts';
 
 interface Version {
   readonly id: string;
@@ -16,6 +18,13 @@ interface Version {
 
 export type Rules = 'R2' | 'B2' | 'neither conditions nor versions';
 
+/** Cloudflare documents the status 403, and users report 409. */
+interface BucketLock {
+  readonly lock: Lock;
+  readonly status: 403 | 409;
+}
+
+const LOCKED = 'ObjectLockedByBucketPolicy';
 const PAGE = 1_000;
 const WRITE = 'x-amz-meta-holdfast';
 const error = (status: number, code: string): Response => ({
@@ -29,8 +38,10 @@ class S3Mock {
   readonly #objects = new Map<string, Version[]>();
   readonly #uploads = new Map<string, { readonly write: string; readonly parts: Buffer[] }>();
 
-  constructor(rules: Rules) {
-    this.#rules = rules;
+  readonly #lock: BucketLock | undefined;
+
+  constructor(rules: Rules, lock: BucketLock | undefined) {
+    [this.#rules, this.#lock] = [rules, lock];
   }
 
   respond(request: Received): Response {
@@ -38,6 +49,8 @@ class S3Mock {
     const key = decodeURIComponent(url.pathname.split('/').slice(2).join('/'));
     if (this.#rules !== 'R2' && 'if-none-match' in headers) return error(501, 'NotImplemented');
     if (key === '') return this.#ofBucket(request);
+    if (!['GET', 'HEAD'].includes(method) && this.#lock?.lock.covers(key) === true)
+      return error(this.#lock.status, LOCKED);
     if (url.searchParams.has('uploads') || url.searchParams.has('uploadId'))
       return this.#ofUpload(key, request);
     if (method === 'PUT') return this.#store(key, body, String(headers[WRITE]), request);
@@ -57,6 +70,7 @@ class S3Mock {
     if ('if-none-match' in headers && versions[0]?.content !== undefined)
       return error(412, 'PreconditionFailed');
     this.#objects.set(key, [{ id, content, write }, ...versions]);
+    this.#lock?.lock.add(key);
     return { headers: this.#rules === 'B2' ? { 'x-amz-version-id': id } : {} };
   }
 
@@ -89,8 +103,10 @@ class S3Mock {
 
   #ofBucket({ url: { searchParams: query }, body }: Received): Response {
     if (query.has('delete')) {
-      for (const key of textsOf('Key', String(body))) this.#remove(key, null);
-      return { body: '<DeleteResult/>' };
+      const errors = textsOf('Key', String(body)).map((key) =>
+        this.#lock?.lock.covers(key) === true ? error(200, LOCKED).body : void this.#remove(key, null),
+      );
+      return { body: `<DeleteResult>${errors.join('')}</DeleteResult>` };
     }
     const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
     const keys = [...this.#objects.keys()]
@@ -114,8 +130,8 @@ class S3Mock {
 }
 
 /** @param pause stands for the time that a request takes */
-export function s3Mock(rules: Rules, pause?: () => Promise<void>): Promise<Loopback> {
-  const mock = new S3Mock(rules);
+export function s3Mock(rules: Rules, pause?: () => Promise<void>, lock?: BucketLock): Promise<Loopback> {
+  const mock = new S3Mock(rules, lock);
   return serve(async (request) => {
     await pause?.();
     return mock.respond(request);

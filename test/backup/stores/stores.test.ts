@@ -11,17 +11,38 @@ import type { ObjectStore } from '../../../src/backup/store/object-store.ts';
 import { openStore } from '../../../src/backup/store/open-store.ts';
 import { freePort } from '../../support/free-port.ts';
 import { BUCKET, S3Server } from '../s3-server.ts';
-import { contentOf, keepsTheContract, large } from './contract.ts';
+import { contentOf, keepsTheContract, large, worksUnderLock } from './contract.ts';
 import { faultyProxy } from './faulty-proxy.ts';
 import { googleMock } from './google-mock.ts';
 import { serve } from './loopback.ts';
 import { s3Mock } from './s3-mock.ts';
+import { azureMock } from './azure-mock.ts';
+import { Lock } from './lock.ts';
 
 const s3 = await S3Server.start();
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-store-'));
 const [r2, b2, google] = await Promise.all([s3Mock('R2'), s3Mock('B2'), googleMock()]);
+const lock = new Lock();
+const locked = {
+  'R2 with a lock that responds with 403': {
+    ...(await s3Mock('R2', undefined, { lock, status: 403 })),
+    to: 's3://backups/a',
+    env: s3.env,
+  },
+  'R2 with a lock that responds with 409': {
+    ...(await s3Mock('R2', undefined, { lock, status: 409 })),
+    to: 's3://backups/b',
+    env: s3.env,
+  },
+  'Google with a retention policy': { ...(await googleMock(lock)), to: 'gs://backups/c' },
+  'Azure with a retention policy': {
+    ...(await azureMock(lock)),
+    to: 'azure://shop/backups/d',
+    env: { AZURE_STORAGE_KEY: 'a2V5' },
+  },
+};
 after(async () => {
-  for (const server of [s3, r2, b2, google]) await server[Symbol.asyncDispose]();
+  for (const server of [s3, r2, b2, google, ...Object.values(locked)]) await server[Symbol.asyncDispose]();
   await rm(folder, { recursive: true });
 });
 
@@ -40,6 +61,29 @@ describe('Google Cloud Storage', () =>
     endpoint: google.endpoint,
     env: google.env,
   }));
+for (const [name, place] of Object.entries(locked)) describe(name, () => worksUnderLock(place, lock));
+
+test("a token that Google rejects is replaced once, and a VM's missing scope is named", async () => {
+  let [issued, valid] = [0, 2];
+  await using server = await serve(({ url, headers }) => {
+    if (url.pathname.startsWith('/computeMetadata/'))
+      return { body: JSON.stringify({ access_token: String((issued += 1)), expires_in: 3_599 }) };
+    if (headers.authorization !== `Bearer ${valid}`) return { status: 401 };
+    return { status: 403, body: '{"error": {"errors": [{"reason": "insufficientPermissions"}]}}' };
+  });
+  const { endpoint } = server;
+  const store = await openStore(
+    { to: 'gs://backups', endpoint },
+    { GCE_METADATA_HOST: new URL(endpoint).host },
+  );
+  await assert.rejects(
+    store.remove('x'),
+    /\(insufficientPermissions\): the VM needs the access scope storage-rw/,
+  );
+  valid = 0;
+  await assert.rejects(store.remove('x'), /status 401: check the credentials/);
+  assert.equal(issued, 3);
+});
 
 test('an error inside the response to a completed upload is retried, and a command does not wait long for a throttled store', async () => {
   let completions = 0;

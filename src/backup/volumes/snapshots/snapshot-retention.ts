@@ -14,6 +14,7 @@ import {
 } from './snapshot-format.ts';
 import { chunksIn, listSnapshots, readSnapshot, writeSnapshot } from './snapshots.ts';
 import { FILES_AT_ONCE } from './store-file.ts';
+import { unlessLocked } from '../../store/object-store.ts';
 
 export interface SnapshotRetention {
   /** The earliest time that must stay restorable. */
@@ -68,8 +69,8 @@ export async function retainSnapshots(
   let deleted = 0;
   for await (const names of inGroups(expiredNotes(archive, all, retention))) {
     if (await isHeld(archive, now)) return deleted;
-    for (const name of names) await archive.store.remove(name);
-    deleted += names.length;
+    // A snapshot that is locked stays listed, so its chunks are marked below.
+    for (const name of names) deleted += Number(await unlessLocked(archive.store.remove(name)));
   }
   // A restore adds a snapshot with an earlier time, which only a listing from before its start or after its end is sure to reveal.
   if (await isHeld(archive, now)) return deleted;
@@ -186,8 +187,7 @@ export class Sweep {
       if (!this.#isUnneeded(idIn(name))) continue;
       const removal = store.remove(name);
       this.#removal = { id: idIn(name), done: removal.catch(() => undefined) };
-      await removal;
-      removed += 1;
+      removed += Number(await unlessLocked(removal));
     }
     return removed;
   }
