@@ -24,6 +24,7 @@ import { ownRunningProcesses } from '../../platform/machine/processes/own-proces
 import type { Target } from '../app-client.ts';
 import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../finding.ts';
 import { runningMismatch } from './running-version.ts';
+import { appArmorRemedy, CONFINED } from '../../platform/machine/database/apparmor.ts';
 
 /** How long a program may take to print its version, in ms. */
 const VERSION_TIMEOUT = 10_000;
@@ -96,6 +97,7 @@ async function appFindings(target: Target): Promise<Finding[]> {
       { check: 'file', ok: true, found: file },
       await portFinding(app, runs),
       await versionFinding(state),
+      ...(await appArmorFindings(app, state, target)),
       ...backupFindings(app),
       ...keyFindings(app, await isKeyExported(state)),
       ...clashes,
@@ -107,6 +109,13 @@ async function appFindings(target: Target): Promise<Finding[]> {
       ? [{ check: 'file', ok: true, found: 'none here; write one: holdfast init' }]
       : [{ check: 'file', ok: false, found: error.message }];
   }
+}
+
+async function appArmorFindings({ database }: App, state: StateFolder, { env }: Target): Promise<Finding[]> {
+  const mariadbd = findProgram('mariadbd', env['PATH'] ?? '');
+  if (mariadbd === undefined || database === undefined || database.topology === 'external') return [];
+  const remedy = await appArmorRemedy(mariadbd, state);
+  return remedy === undefined ? [] : [{ check: 'AppArmor', ok: false, found: CONFINED, remedy }];
 }
 
 async function versionFinding(state: StateFolder): Promise<Finding> {

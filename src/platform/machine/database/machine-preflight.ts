@@ -6,19 +6,23 @@ import { lastUsedVersion, programVersion, seriesOf } from '../../../database/ser
 import { volumeOf } from '../../../database/server/volume.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { memberFolder, serverIds } from './member-processes.ts';
+import { UserError } from '../../../base/errors.ts';
+import { appArmorRemedy, CONFINED } from './apparmor.ts';
 
 /** Returns the series of the MariaDB that a server would be started with. */
 export async function installedSeries(searchPath: string): Promise<string> {
   return seriesOf(await programVersion(requireProgram('mariadbd', searchPath)));
 }
 
-/** @throws UserError as `preflight` does */
+/** @throws UserError if AppArmor would stop the server, and as `preflight` does */
 export async function machinePreflight(
   { database }: App,
   state: StateFolder,
   searchPath: string,
 ): Promise<void> {
   if (database === undefined || database.topology === 'external') return;
+  const remedy = await appArmorRemedy(requireProgram('mariadbd', searchPath), state);
+  if (remedy !== undefined) throw new UserError(`${CONFINED}. To allow them, ${remedy}`);
   const used = serverIds(database).flatMap((id) => {
     const version = lastUsedVersion(memberFolder(state, id));
     return version === undefined ? [] : [[id, version] as const];
