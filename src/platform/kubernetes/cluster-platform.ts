@@ -38,7 +38,7 @@ import type { FillingVolumes } from './database/volume-watch.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { maintenanceOf, replicaIn } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
-import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
+import { oneNodeVolumes, provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
@@ -134,12 +134,14 @@ export class ClusterPlatform {
     if (known !== undefined) return known;
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
-    requireSharing(app, storageIn(this.#input.view, this.#ref()));
+    const storage = storageIn(this.#input.view, this.#ref());
+    requireSharing(app, storage);
     const { accepted = app } = this.#input;
     const rendering = this.#renderContext();
     const { serving } = rendering;
     const context = {
       ...rendering,
+      oneNodeVolumes: oneNodeVolumes(app, storage),
       isBeingReleased: accepted !== app,
       ...(serving.services.length > 0 && { accepted }),
     };
