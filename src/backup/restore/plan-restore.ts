@@ -98,7 +98,8 @@ async function surroundingsOf(
   if (route === undefined || entry === undefined) return {};
   const [{ base }, { totals, server, time }] = [route, entry];
   const lost = Object.entries(entry.settings ?? base.settings ?? {}).filter(
-    ([name]) => installation.settings.shaping?.[name] === undefined,
+    // Holdfast sets the enforced engine itself, so the file never has it.
+    ([name]) => name !== 'enforce_storage_engine' && installation.settings.shaping?.[name] === undefined,
   );
   // A base backup of the new primary may have ended before that wrote anything.
   const hasFailedOver = point.sequence > sequenceOf(base.gtid) && followsFailover(totals, base, server, time);
