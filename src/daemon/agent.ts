@@ -9,6 +9,7 @@ import { DatabaseAgent } from '../database/agent/database-agent.ts';
 import { checkMember } from '../database/agent/proxy-checks.ts';
 import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
 import type { Coordination } from '../database/cluster/lease-store.ts';
+import { pathForFolder } from '../database/server/installed-series.ts';
 import { PREFLIGHT_VARIABLE } from '../database/server/preflight-request.ts';
 import { ADDRESS_PATH } from '../platform/kubernetes/objects/sql-proxy-settings.ts';
 import type { DaemonContext } from './context.ts';
@@ -35,7 +36,7 @@ async function runAgent(context: DaemonContext): Promise<number> {
   const agent = new DatabaseAgent({
     settings,
     coordination: membership && (await coordinationOf(membership, context, log, over.signal)),
-    searchPath: context.env['PATH'] ?? '',
+    searchPath: pathForFolder(context.env['PATH'] ?? '', settings.dataFolder),
     log,
     output: (text) => void context.stdout.write(text),
     end: context.interrupted,

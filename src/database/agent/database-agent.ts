@@ -29,6 +29,7 @@ import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
+import { selectSeries } from '../server/installed-series.ts';
 import { checkSeries, lastUsedVersion, programVersion } from '../server/server-version.ts';
 import { readSettings, settingsDigest, settingsFileBeside } from '../settings/settings-file.ts';
 import { volumeOf } from '../server/volume.ts';
@@ -197,6 +198,7 @@ export class DatabaseAgent {
       this.#deps.log(messageOf(error), 'error'),
     );
     try {
+      await selectSeries(folder);
       await this.#checkSeries();
       await this.#awaitRecord();
       if (settings.membership === undefined || coordination === undefined)

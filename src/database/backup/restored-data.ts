@@ -7,6 +7,7 @@ import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readIfThere, syncFolder, writeFileSafely } from '../../base/files.ts';
 import { STAMP_FILE } from '../data-stamp.ts';
+import { forgetSeries, selectSeries } from '../server/installed-series.ts';
 
 const NUMBER_FILE = 'holdfast-restore';
 const REPLACED = 'data.before-restore-';
@@ -70,6 +71,8 @@ export async function swapInRestore(folder: string): Promise<void> {
     await rename(data, replaced);
   }
   for (const note of NOTES) await rm(join(folder, note), { force: true });
+  await forgetSeries(folder);
   await rename(pending, data);
   await syncFolder(folder);
+  await selectSeries(folder);
 }

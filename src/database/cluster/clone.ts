@@ -13,6 +13,7 @@ import { requireProgram } from '../../base/programs.ts';
 import type { Account } from '../accounts.ts';
 import { unfinishedFolder } from '../server/data-folder.ts';
 import { serverPaths } from '../server/server-config.ts';
+import { forgetSeries, pathForVersion, selectSeries } from '../server/installed-series.ts';
 import { dataVersion, programVersion, refuseDowngrade } from '../server/server-version.ts';
 import type { MemberAddress } from './member.ts';
 import { startTool, withLogin, type ToolEnvironment } from '../server/tools.ts';
@@ -80,13 +81,16 @@ export async function receiveClone<T>(
   const { data } = serverPaths(target.folder);
   const unfinished = staged ?? (await stageClone(member, target, signal));
   try {
+    await selectSeries(target.folder, { used: dataVersion(unfinished) });
     const seen = await inspect(unfinished);
     if (existsSync(data)) await rename(data, `${data}${REPLACING}`);
+    await forgetSeries(target.folder);
     await rename(unfinished, data);
     await syncFolder(target.folder);
     await settleSwap(target.folder, { isRedundant });
     return seen;
   } finally {
+    await selectSeries(target.folder);
     await rm(unfinished, { recursive: true, force: true });
   }
 }
@@ -116,9 +120,10 @@ export async function stageClone(
       throw error;
     });
     // During an upgrade the donor may be of another series. The clone of an older one is upgraded at its first start.
-    const version = await programVersion(requireProgram('mariadbd', target.searchPath));
+    const tools = { ...target, searchPath: pathForVersion(target.searchPath, dataVersion(unfinished)) };
+    const version = await programVersion(requireProgram('mariadbd', tools.searchPath));
     refuseDowngrade(`the data of ${member.id}`, dataVersion(unfinished), version);
-    await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
+    await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], tools, signal).done;
     await syncTree(unfinished);
     return unfinished;
   } catch (error) {
@@ -139,7 +144,7 @@ export async function settleSwap(folder: string, { isRedundant = false } = {}): 
   const { data } = serverPaths(folder);
   const former = `${data}${REPLACING}`;
   if (!existsSync(former)) return;
-  if (!existsSync(data)) return rename(former, data);
+  if (!existsSync(data)) return rename(former, data).then(() => selectSeries(folder));
   const kept = nextReplaced(folder);
   await rename(former, kept);
   // Deleting takes long, and the caller has yet to record the clone's position.

@@ -5,6 +5,7 @@
 import { tmpdir } from 'node:os';
 import { requireProgram } from '../../base/programs.ts';
 import { checkSettings, type SettingsCheck } from '../settings/check-settings.ts';
+import { pathForVersion } from './installed-series.ts';
 import { checkSeries, compareSeries, programVersion, type ServerVersion } from './server-version.ts';
 import { requireUpgradeTool } from './upgrade-data.ts';
 
@@ -21,8 +22,13 @@ const TIMEOUT_MS = 120_000;
 /** @throws UserError for a downgrade, an untested series, an upgrade without its tool, or wrong settings */
 export async function preflight(
   { versions, upgradeTo, ...check }: Preflight,
-  searchPath: string,
+  defaultPath: string,
 ): Promise<void> {
+  const searchPath = pathForVersion(
+    defaultPath,
+    Object.values(versions).toSorted(compareSeries).at(-1),
+    upgradeTo,
+  );
   const version = await programVersion(requireProgram('mariadbd', searchPath));
   for (const [id, used] of Object.entries(versions))
     checkSeries(`the data of ${id}`, used, version, upgradeTo);

@@ -15,6 +15,7 @@ import { createSparseGcache } from '../storage/gcache.ts';
 import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../table-privileges.ts';
 import { recoverWithBinlog } from './binlog-recovery.ts';
 import type { ServerCommand } from './server-process.ts';
+import { selectSeries } from './installed-series.ts';
 import { claimData, compareSeries, programVersion, type ServerVersion } from './server-version.ts';
 import { globalVariables } from '../settings/default-settings.ts';
 import { givenSettingsFile } from '../settings/live-settings.ts';
@@ -52,6 +53,7 @@ export async function prepareServer(
   signal: AbortSignal,
 ): Promise<{ readonly command: ServerCommand; readonly version: ServerVersion }> {
   const { folder, searchPath } = location;
+  await selectSeries(folder, { upgradeTo: desired.upgradeTo });
   const program = requireProgram('mariadbd', searchPath);
   const version = await programVersion(program);
   await claimData(folder, version, desired.upgradeTo);

@@ -19,7 +19,10 @@ export const TESTED_SERIES: readonly string[] = ['10.11', '11.4', '11.8'];
 /** How long `--version` may take, in ms. */
 const versionTimeoutMs = 20_000;
 
-const versionFile = 'mariadb-version';
+export const versionFile = 'mariadb-version';
+
+/** Only Holdfast's database image has this folder, with one subfolder for each series in it. */
+export const SERIES_FOLDER = '/opt/holdfast-mariadb';
 
 /** The version files that MariaDB's own tools leave in a data directory, under their old and new names. */
 const toolFiles = ['mysql_upgrade_info', 'mariadb_upgrade_info'];
@@ -108,10 +111,13 @@ export function checkSeries(
 ): void {
   refuseDowngrade(what, used, version);
   const series = seriesOf(version);
-  if (used === undefined || seriesOf(used) === series || [...TESTED_SERIES, upgradeTo].includes(series))
-    return;
+  if (used === undefined || seriesOf(used) === series || upgradeTo === series) return;
+  // Whoever installs a newer MariaDB has asked for it, but the image's default changes with Holdfast.
+  const isImage = existsSync(SERIES_FOLDER);
+  if (!isImage && TESTED_SERIES.includes(series)) return;
+  const tested = isImage ? 'The image lacks that series' : `Holdfast is tested with ${listed(TESTED_SERIES)}`;
   throw new UserError(
-    `${what} was last used by MariaDB ${used}, this is ${version}. Holdfast is tested with ${listed(TESTED_SERIES)}, ` +
+    `${what} was last used by MariaDB ${used}, this is ${version}. ${tested}, ` +
       `and an upgrade cannot be undone. Use MariaDB ${seriesOf(used)} again, or convert the data with ` +
       `database.upgradeTo: "${series}" in holdfast.yaml`,
   );

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { sha256 } from '../../base/digest.ts';
 import { findProgram } from '../../base/programs.ts';
+import { pathForVersion } from '../../database/server/installed-series.ts';
 import type { SqlSessionSettings } from '../connection/connect.ts';
 import type { Statement } from '../files/migration-set.ts';
 import type { ClockTimes } from './clock-times.ts';
@@ -138,7 +139,7 @@ export async function performDryRun(
 
 /** @throws Error if no mariadbd of the live server's series is installed */
 async function requireServer({ searchPath }: ShadowSettings, { version }: LiveSettings): Promise<void> {
-  const program = findProgram('mariadbd', searchPath);
+  const program = findProgram('mariadbd', pathForVersion(searchPath, version));
   if (program === undefined) throw new Error('mariadbd is not installed beside the migrator');
   const installed = await installedVersion(program);
   if (installed !== undefined && seriesOf(installed) === seriesOf(version)) return;

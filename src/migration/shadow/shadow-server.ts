@@ -16,6 +16,7 @@ import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { isAccepted } from '../../database/server-error.ts';
 import { offsetChanges } from '../../database/time-zones/offset-changes.ts';
 import { timeZoneTables } from '../../database/time-zones/zone-tables.ts';
+import { pathForVersion } from '../../database/server/installed-series.ts';
 import { keepAlive } from '../connection/keep-alive.ts';
 import { textLiteral } from '../lint/replay/execute-text.ts';
 import type { LiveSettings } from './live-settings.ts';
@@ -84,7 +85,7 @@ function noRoomIn(folder: string): string {
  */
 export async function startShadow(options: ShadowOptions): Promise<ShadowServer> {
   const { temporary, searchPath, live, timeZones = [] } = options;
-  const program = requireProgram('mariadbd', searchPath);
+  const program = requireProgram('mariadbd', pathForVersion(searchPath, live.version));
   const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startTimeoutMs)]);
   await mkdir(temporary, { recursive: true });
   await sweepFolders(temporary);

@@ -49,8 +49,14 @@ export function replacementOf(database: ManagedDatabase, change: DatabaseChange)
   return hasNewImage(change) || more.cpu > 0 || more.memory > 0 ? more : undefined;
 }
 
+/** `upgradeTo` chooses among the image's series, so it counts as another image. */
 function hasNewImage({ desired, live }: DatabaseChange): boolean {
-  return containerOf(desired)?.image !== (live && containerOf(live)?.image);
+  return programsOf(desired) !== (live && programsOf(live));
+}
+
+function programsOf(set: KubeObject): string {
+  const { image, env = [] } = containerOf(set) ?? {};
+  return `${image} ${env.find(({ name }) => name === 'HOLDFAST_UPGRADE_TO')?.value}`;
 }
 
 /** A database that is down gets another image at once, unless there are settings to check. */
@@ -106,8 +112,8 @@ function requestOf(
   change: DatabaseChange,
 ): PreflightRequest {
   const { settings = {}, memory, storage: volumeSize, upgradeTo } = database;
-  const asked = hasNewImage(change) ? change.ready : [];
-  const agents = asked.map((pod) => [pod, `${pod}.${namesOf(name).database}:${PORTS.state}`] as const);
+  // Their series decides which of the image's tries the settings.
+  const agents = change.ready.map((pod) => [pod, `${pod}.${namesOf(name).database}:${PORTS.state}`] as const);
   return { settings, memory, volumeSize, upgradeTo, agents: Object.fromEntries(agents) };
 }
 

@@ -1,0 +1,81 @@
+/**
+ * Holdfast's database image has several MariaDB series, and the data decides which one runs. So a database keeps its series wherever
+ * its data comes from: a kept volume, a clone or an archive. Elsewhere there is one MariaDB, and these functions change nothing.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { rename, rm, symlink } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { UserError } from '../../base/errors.ts';
+import { listed } from '../../base/format.ts';
+import {
+  compareSeries,
+  lastUsedVersion,
+  SERIES_FOLDER,
+  seriesOf,
+  versionFile,
+  type ServerVersion,
+} from './server-version.ts';
+
+/** In a server's folder: the link to the programs that are used for its data. */
+const LINK = 'programs';
+
+/**
+ * Returns the series for data that `used` has written, or undefined for the default: for new data, and for data whose series is not
+ * installed, which `checkSeries` then refuses. Pure.
+ * @throws UserError if `upgradeTo` asks for a series that is not installed
+ */
+export function chooseSeries(
+  installed: readonly string[],
+  used: ServerVersion | undefined,
+  upgradeTo: string | undefined,
+): string | undefined {
+  if (installed.length === 0) return undefined;
+  if (upgradeTo === undefined || (used !== undefined && compareSeries(used, upgradeTo) >= 0))
+    return installed.find((series) => used !== undefined && series === seriesOf(used));
+  if (installed.includes(upgradeTo)) return upgradeTo;
+  throw new UserError(
+    `database.upgradeTo is "${upgradeTo}", but the database's image has MariaDB ${listed(installed)}. ` +
+      'Name one of those, or set database.image to an image that has it',
+  );
+}
+
+function programsFor(used: ServerVersion | undefined, upgradeTo?: string): string | undefined {
+  const series = chooseSeries(existsSync(SERIES_FOLDER) ? readdirSync(SERIES_FOLDER) : [], used, upgradeTo);
+  return series && join(SERIES_FOLDER, series, 'bin');
+}
+
+/** Returns a search path that begins with the programs for a version. @throws the errors of `chooseSeries` */
+export function pathForVersion(
+  searchPath: string,
+  used: ServerVersion | undefined,
+  upgradeTo?: string,
+): string {
+  const programs = programsFor(used, upgradeTo);
+  return programs === undefined ? searchPath : `${programs}${delimiter}${searchPath}`;
+}
+
+/** Returns a search path that follows `selectSeries` for a server's folder, whose data may be replaced while the path is in use. */
+export function pathForFolder(searchPath: string, folder: string): string {
+  return existsSync(SERIES_FOLDER) ? `${join(folder, LINK)}${delimiter}${searchPath}` : searchPath;
+}
+
+/** Chooses the programs for the data in a server's folder. @throws the errors of `chooseSeries` */
+export async function selectSeries(
+  folder: string,
+  {
+    used = lastUsedVersion(folder),
+    upgradeTo,
+  }: { readonly used?: ServerVersion | undefined; readonly upgradeTo?: string | undefined } = {},
+): Promise<void> {
+  if (!existsSync(SERIES_FOLDER)) return;
+  const [programs, link] = [programsFor(used, upgradeTo), join(folder, LINK)];
+  if (programs === undefined) return rm(link, { force: true });
+  await rm(`${link}.new`, { force: true });
+  await symlink(programs, `${link}.new`);
+  await rename(`${link}.new`, link);
+}
+
+/** Call it between moving the data away and installing other data, which would otherwise be converted to the former's series. */
+export async function forgetSeries(folder: string): Promise<void> {
+  if (existsSync(SERIES_FOLDER)) await rm(join(folder, versionFile), { force: true });
+}
