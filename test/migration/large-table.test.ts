@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { MigrationFailure } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
+import { isMariadb11, setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
 const server = await sharedServer();
 
@@ -21,11 +21,14 @@ async function fill({ admin }: TestDatabase): Promise<void> {
   await admin.query('CREATE TABLE small (id INT PRIMARY KEY, n INT NOT NULL)');
 }
 
-const copies = 'ALTER TABLE large MODIFY n BIGINT NOT NULL;';
+const copiesOnline = await isMariadb11();
+/** No server makes a column AUTO_INCREMENT without blocking writes. */
+const BLOCKS = 'MODIFY n BIGINT NOT NULL, MODIFY id INT AUTO_INCREMENT';
+const copies = `ALTER TABLE large ${BLOCKS};`;
 
 for (const [name, sql] of [
   ['a change that only a copy can make', copies],
-  ['one that asks for a copy', 'ALTER TABLE large ADD a INT, ALGORITHM = COPY;'],
+  ['one that asks for a copy', 'ALTER TABLE large ADD a INT, ALGORITHM = COPY, LOCK = SHARED;'],
   ['one that comes after a setting of its file', `SET alter_algorithm = 'COPY';\n${copies}`],
 ] as const) {
   test(`${name} is refused before anything is done`, () =>
@@ -46,6 +49,17 @@ for (const [name, sql] of [
     }));
 }
 
+for (const option of ['', ', ALGORITHM = COPY'])
+  test(`a copy that need not block writes runs where the server can make it online${option}`, () =>
+    withDatabase(server, async (database) => {
+      await fill(database);
+      const set = setOf({ 'V1__copy.sql': `ALTER TABLE large MODIFY n BIGINT NOT NULL${option}; -- wider` });
+      const run = database.run(set, { largeBytes });
+      await (copiesOnline ? run : assert.rejects(run, /large would be copied/));
+      const changed = await database.rows("SHOW COLUMNS FROM large WHERE Type LIKE 'bigint%'");
+      assert.equal(changed.length, copiesOnline ? 1 : 0);
+    }));
+
 test('what needs no copy, or alters a small table, is done', () =>
   withDatabase(server, async (database) => {
     await fill(database);
@@ -54,6 +68,8 @@ test('what needs no copy, or alters a small table, is done', () =>
       'V1__ways.sql': `ALTER TABLE large ADD a INT NOT NULL DEFAULT 1;
 CREATE INDEX by_n ON large (n);
 ALTER TABLE large FORCE;
+DROP INDEX by_n ON large;
+CREATE FULLTEXT INDEX by_pad ON large (pad);
 ALTER TABLE small MODIFY n BIGINT NOT NULL;
 SELECT @@alter_algorithm INTO @way;
 CREATE TABLE way SELECT @way AS way;`,
@@ -67,10 +83,9 @@ test('a large table is recognized under the name that an earlier statement gave 
     await fill(database);
     const { run, rows } = database;
     for (const [file, sql] of Object.entries({
-      'V1__rename.sql': 'RENAME TABLE large TO larger;\nALTER TABLE larger MODIFY n BIGINT NOT NULL;',
-      'V1__set.sql': 'SET STATEMENT max_statement_time = 0 FOR ALTER TABLE larger MODIFY n BIGINT NOT NULL;',
-      'V1__setting.sql':
-        "SET STATEMENT alter_algorithm = 'COPY' FOR ALTER TABLE larger MODIFY n BIGINT NOT NULL;",
+      'V1__rename.sql': `RENAME TABLE large TO larger;\nALTER TABLE larger ${BLOCKS};`,
+      'V1__set.sql': `SET STATEMENT max_statement_time = 0 FOR ALTER TABLE larger ${BLOCKS};`,
+      'V1__setting.sql': `SET STATEMENT alter_algorithm = 'COPY' FOR ALTER TABLE larger ${BLOCKS};`,
     })) {
       await assert.rejects(run(setOf({ [file]: sql }), { largeBytes }), /larger would be copied/);
       await database.admin.query('DROP TABLE IF EXISTS holdfast_migration');

@@ -2,7 +2,9 @@
  * Prevents a statement from altering a large table in a way that blocks the application, unless its file allows that.
  *
  * Outside Galera, the risk is a table copy, which blocks writes to the table. Setting `alter_algorithm` forbids the
- * copy, so the server refuses the statement before it does anything.
+ * copy, so the server refuses the statement before it does anything. From MariaDB 11.2 on, most copies can be made online.
+ * Such a server is first asked for LOCK=NONE, which it also refuses before it does anything. It is then asked for
+ * ALGORITHM=INPLACE in the statement, because it may ignore the setting.
  *
  * On Galera, DDL runs on all nodes in total order, and blocks every write in the cluster unless it is instant. The
  * setting must not be used there: the other nodes lack it, would run what this node refuses, and would end up with a
@@ -11,6 +13,14 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { errorNumber, isFatal } from '../../database/server-error.ts';
+import { compareSeries } from '../../database/server/server-version.ts';
+import {
+  asAlterTable,
+  asksForLock,
+  partitionWork,
+  withOption,
+  withoutLock,
+} from '../lint/locking/alter-options.ts';
 import { alteredTable, chosenAlgorithm, optimisesTable } from '../sql/altered-table.ts';
 import { reasonOf } from '../connection/connect.ts';
 import type { SchemaExpectation } from '../journal/journal-writing.ts';
@@ -57,9 +67,10 @@ class AlterationRefused extends Error {
  */
 export async function sendGuarded(
   context: CopyGuardContext,
-  send: () => Promise<unknown>,
+  sendText: (sql: string) => Promise<unknown>,
   { statement, expected }: GuardedStatement,
 ): Promise<unknown> {
+  const send = (): Promise<unknown> => sendText(statement.sql);
   const table = hasLarge(context.large.sizes, context.large.fromBytes)
     ? await largeTable(context, alteredTable(statement.sql))
     : undefined;
@@ -69,10 +80,44 @@ export async function sendGuarded(
     return send();
   }
   if (isAllowed(statement, 'copies-table') || optimisesTable(statement.sql)) return send();
+  const isOnline = await copiesOnline(context.connection);
+  const alter = asAlterTable(statement.sql);
+  if (isOnline && partitionWork(alter) === undefined) return sendOnline(sendText, alter, table);
+  if (isOnline && partitionWork(alter) === 'copies')
+    throw new AlterationRefused(copyText(table, 'its rows move between partitions'));
   const chosen = chosenAlgorithm(statement.sql);
   if (chosen === 'COPY' || chosen === 'DEFAULT')
     throw new AlterationRefused(copyText(table, `it asks for ALGORITHM=${chosen}`));
   return sendWithoutCopy(context.connection, send, table);
+}
+
+async function copiesOnline(connection: Connection): Promise<boolean> {
+  const [[row]] = await connection.query<RowDataPacket[]>('SELECT @@version AS version');
+  return compareSeries(String(row?.['version']), '11.2') >= 0;
+}
+
+/** What needs a lock but no copy, such as a FULLTEXT index, runs as it does on an older server. */
+async function sendOnline(
+  send: (sql: string) => Promise<unknown>,
+  sql: string,
+  table: LargeTable,
+): Promise<unknown> {
+  const chosen = chosenAlgorithm(sql);
+  const attempts = [
+    ...(asksForLock(sql) ? [] : [withoutLock(sql)]),
+    ...(chosen === 'COPY' || chosen === 'DEFAULT' ? [] : [withOption(sql, 'ALGORITHM', chosen ?? 'INPLACE')]),
+  ];
+  let cause: unknown;
+  for (const attempt of attempts)
+    try {
+      return await send(attempt);
+    } catch (error) {
+      if (!notSupported.has(errorNumber(error) ?? 0)) throw error;
+      cause ??= error;
+    }
+  throw new AlterationRefused(copyText(table, asksForLock(sql) ? 'it asks for a lock' : reasonOf(cause)), {
+    cause,
+  });
 }
 
 async function sendWithoutCopy(

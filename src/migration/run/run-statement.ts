@@ -160,8 +160,8 @@ async function open(
 /** @returns the server's response */
 async function send(work: MigrationContext, task: StatementTask): Promise<unknown> {
   const { sql } = task.statement;
-  const plain = (): Promise<unknown> =>
-    readEitherWay(work.connection, async () => (await work.connection.query(tagged(sql)))[0]);
+  const plain = (text: string): Promise<unknown> =>
+    readEitherWay(work.connection, async () => (await work.connection.query(tagged(text)))[0]);
   return isPlainSetting(sql) ? sendSetting(work.connection, sql) : sendGuarded(work, plain, task);
 }
 

@@ -28,10 +28,15 @@ export function replaceOption(sql: string, option: Option, value: string): strin
   return token ? sql.slice(0, token.start) + value + sql.slice(token.start + token.text.length) : sql;
 }
 
-/** Returns the statement with LOCK=NONE. CREATE INDEX takes its options without commas, and each only once. */
+/** Returns the statement with LOCK=NONE. */
 export function withoutLock(sql: string): string {
-  if (ownOption(sql, 'LOCK') !== undefined) return replaceOption(sql, 'LOCK', 'NONE');
-  return `${sql}\n${leadingWords(bareStatement(sql), 1)[0] === 'ALTER' ? ', ' : ''}LOCK=NONE`;
+  return withOption(sql, 'LOCK', 'NONE');
+}
+
+/** Sets or adds an option. CREATE INDEX takes its options without commas, and each only once. */
+export function withOption(sql: string, option: Option, value: string): string {
+  if (ownOption(sql, option) !== undefined) return replaceOption(sql, option, value);
+  return `${sql}\n${leadingWords(bareStatement(sql), 1)[0] === 'ALTER' ? ', ' : ''}${option}=${value}`;
 }
 
 /** If an option is given twice, the last one applies. */
