@@ -18,6 +18,7 @@ import { formerDefaults } from '../../database/server/upgrade-data.ts';
 import { dataVersion } from '../../database/server/server-version.ts';
 import { optionLines } from '../../database/settings/setting-syntax.ts';
 import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
+import { pathForFolder } from '../../database/server/installed-series.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
@@ -51,7 +52,7 @@ export async function openScratch({ installation: { scratch: parent, env } }: Wo
   const scratch = await mkdtemp(join(parent, `restore-${process.pid}-`));
   return {
     scratch,
-    searchPath: env['PATH'] ?? '',
+    searchPath: pathForFolder(env['PATH'] ?? '', scratch),
     data: join(scratch, 'data'),
     [Symbol.asyncDispose]: () => rm(scratch, { recursive: true, force: true, maxRetries: 3 }),
   };

@@ -4,6 +4,7 @@ import type { Writable } from 'node:stream';
 import { OperationError } from '../../base/errors.ts';
 import { megabytes } from '../../base/format.ts';
 import { requireProgram } from '../../base/programs.ts';
+import { selectSeries } from '../../database/server/installed-series.ts';
 import { checkSeries, dataVersion, programVersion } from '../../database/server/server-version.ts';
 import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '../../database/server/tools.ts';
 import { needsUpgrade, upgradeData } from '../../database/server/upgrade-data.ts';
@@ -34,8 +35,10 @@ export async function unpackBase(
   await mkdir(data, { mode: 0o700 });
   await extract(archive, base, target, work);
   const unlinked = await removeLinks(data);
+  const { upgradeTo } = work.installation.settings;
+  await selectSeries(target.scratch, { used: dataVersion(data), upgradeTo });
   const version = await programVersion(requireProgram('mariadbd', target.searchPath));
-  checkSeries(`the base backup ${base.id}`, dataVersion(data), version, work.installation.settings.upgradeTo);
+  checkSeries(`the base backup ${base.id}`, dataVersion(data), version, upgradeTo);
   progress(`preparing the base backup ${base.id}`);
   await startTool(
     [...DIES_WITH_PARENT, 'mariadb-backup', '--no-defaults', '--prepare', `--target-dir=${data}`],
