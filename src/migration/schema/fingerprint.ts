@@ -21,6 +21,7 @@ import { stableDefinition } from '../../database/compare/stable-definition.ts';
 import { readMigrators, userOf } from '../journal/migrators.ts';
 import { ownTables } from '../own-tables.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
+import { inPlainMode } from '../../database/compare/plain-output.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;
@@ -146,7 +147,7 @@ async function readObjects(
   { database, migrators, found }: { database: string; migrators: readonly string[]; found: readonly Table[] },
 ): Promise<void> {
   const shown = found.map(({ name, kind }) => ({
-    sql: `SHOW CREATE ${kind} ${quotedName(database)}.${quotedName(name)}`,
+    sql: inPlainMode(`SHOW CREATE ${kind} ${quotedName(database)}.${quotedName(name)}`),
   }));
   const sent = queries.length === 0 ? [] : [currentUserQuery, ...queries];
   const results = await runQueries(connection, [...sent, ...shown]);

@@ -5,10 +5,11 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { ObjectDifference } from './schema-difference.ts';
+import { inPlainMode } from '../../database/compare/plain-output.ts';
 
 /** Returns the rows of SHOW GRANTS. */
 export async function readGrants(connection: Connection): Promise<string[]> {
-  const [rows] = await connection.query<RowDataPacket[]>('SHOW GRANTS');
+  const [rows] = await connection.query<RowDataPacket[]>(inPlainMode('SHOW GRANTS'));
   return rows.map((row) => String(Object.values(row)[0]));
 }
 

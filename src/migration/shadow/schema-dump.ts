@@ -9,6 +9,7 @@ import { errorNumber, refusalNumber } from '../../database/server-error.ts';
 import { reasonOf } from '../connection/connect.ts';
 import { privilegeToShow } from '../schema/hidden-objects.ts';
 import { ownTables } from '../own-tables.ts';
+import { inPlainMode, PLAIN_MODE } from '../../database/compare/plain-output.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {
@@ -63,7 +64,7 @@ export async function dumpSchema(connection: Connection, database: string): Prom
     for (const { name } of found as { name: string }[]) {
       if (ownTables.includes(name)) continue;
       const sql = `SHOW CREATE ${kind} ${quotedName(database)}.${quotedName(name)}`;
-      const columns = await show(connection, sql);
+      const columns = await show(connection, inPlainMode(sql));
       const settings = settingColumns.flatMap((setting) => {
         const value = columns[setting];
         return typeof value === 'string' ? [[setting, value] as const] : [];
@@ -72,7 +73,8 @@ export async function dumpSchema(connection: Connection, database: string): Prom
         name: `${kind} ${name}`,
         ...(typeof columns[column] === 'string' ? { sql: columns[column] } : {}),
         right: privilegeToShow(kind, database),
-        settings: Object.fromEntries(settings),
+        // A table or view has no mode of its own, and is created in the one that it was printed in.
+        settings: { sql_mode: PLAIN_MODE, ...Object.fromEntries(settings) },
       });
     }
   }
