@@ -294,6 +294,10 @@ test('retention keeps what the kept snapshots need, and waits for a restore', as
     await using _ = await holdArchive(bench.archive);
     assert.equal(await retain(), 0);
   }
+  // A locked snapshot stays, and so does all that it needs.
+  bench.store.isLocked = (name) => name.startsWith('snapshots/');
+  assert.equal(await retain(), 0);
+  bench.store.isLocked = () => false;
   // These are the first snapshot's note, its listing and its version of the file.
   assert.equal(await retain(), 3);
   await bench.restore(second);

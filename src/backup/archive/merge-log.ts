@@ -1,6 +1,6 @@
 /** Merges old entries into larger objects, because a busy day has 216,000 and each costs a request to read, to list and to delete. */
 import { OperationError } from '../../base/errors.ts';
-import { readOnly, unlessLocked, type ObjectStore } from '../store/object-store.ts';
+import { readOnly, removeUnlocked, unlessLocked, type ObjectStore } from '../store/object-store.ts';
 import { Archive, unlessDamaged, type Entry } from './archive.ts';
 import { entryName, mergedName, numberIn, rangeOf, type Range } from './format.ts';
 import { chainOf } from './read-log.ts';
@@ -78,9 +78,7 @@ export async function mergeRange(
     .filter((entry) => !stopsFormerWriter(entry))
     .map(({ number }) => entryName(number));
   // If the oldest is locked, all are. Retention deletes them later, and restores read the merged object meanwhile.
-  if (first === undefined || !(await unlessLocked(store.remove(first)))) return;
-  if (store.removeAll === undefined) for (const name of names) await unlessLocked(store.remove(name));
-  else if (names.length > 0) await unlessLocked(store.removeAll(names));
+  if (first !== undefined && (await unlessLocked(store.remove(first)))) await removeUnlocked(store, names);
 }
 
 /**

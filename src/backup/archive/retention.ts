@@ -8,7 +8,7 @@ import { baseNames, compactTime, numberIn, rangeOf, type Base } from './format.t
 import type { History } from './history.ts';
 import { holeName } from './hole-names.ts';
 import { isIntact } from './holes.ts';
-import { Locked, unlessLocked } from '../store/object-store.ts';
+import { Locked, removeUnlocked, unlessLocked } from '../store/object-store.ts';
 import { expiredRequests } from './promotion-requests.ts';
 
 /** A hold expires, because its process may be killed. All values are in ms. */
@@ -92,9 +92,7 @@ export async function applyRetention(history: History, keep: number, now: number
   const oldest = needed && bases[deleted];
   for await (const names of inGroups(expired(history, oldest), store.removeAll && BATCH)) {
     if (await isHeld(archive, now)) break;
-    if (store.removeAll === undefined)
-      for (const name of names) deleted += Number(await unlessLocked(store.remove(name)));
-    else if (await unlessLocked(store.removeAll(names))) deleted += names.length;
+    deleted += await removeUnlocked(store, names);
   }
   if (oldest === needed) return deleted;
   throw new Locked(

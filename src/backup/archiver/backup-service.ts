@@ -169,7 +169,7 @@ export class BackupService {
       baseFailure,
       volumes: volumes.facts,
       stateProblem: state.problem,
-      retentionProblem: maintenance.retention.problem ?? volumes.retention.problem,
+      retentionProblem: [maintenance, volumes].map(({ retention }) => retention.problem).find(Boolean),
       verification: known?.verification,
     };
     return {

@@ -48,6 +48,14 @@ export function unlessLocked(removal: Promise<unknown>): Promise<boolean> {
   );
 }
 
+/** @returns how many objects are known to be gone, which leaves out a batch with a locked one */
+export async function removeUnlocked(store: ObjectStore, names: readonly string[]): Promise<number> {
+  if (store.removeAll !== undefined) return (await unlessLocked(store.removeAll(names))) ? names.length : 0;
+  let removed = 0;
+  for (const name of names) removed += Number(await unlessLocked(store.remove(name)));
+  return removed;
+}
+
 /** Returns a view of a store through which nothing can be changed. */
 export function readOnly(store: ObjectStore): ObjectStore {
   const refuse = (): Promise<never> =>

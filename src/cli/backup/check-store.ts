@@ -23,7 +23,9 @@ export async function checkStore(
   const problems: (string | undefined)[] = [];
   const hasReported = async (): Promise<boolean> => {
     const backup = (await rollout.status())?.backup;
-    const problem = backup?.state === 'starting' ? `${POD_IS_WAITING} to reach the store` : backup?.problem;
+    // What a ready process reports is only a warning, such as that of retention.
+    const reported = backup?.state === 'ready' ? undefined : backup?.problem;
+    const problem = backup?.state === 'starting' ? `${POD_IS_WAITING} to reach the store` : reported;
     const isWaiting = problem?.startsWith(POD_IS_WAITING) === true;
     if (isWaiting && problem !== problems.at(-1)) print(context, `backup: ${problem}`, 'stderr');
     problems.push(problem);

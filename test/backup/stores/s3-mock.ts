@@ -45,12 +45,20 @@ class S3Mock {
   }
 
   respond(request: Received): Response {
-    const { method, url, headers, body } = request;
+    const { method, url, headers } = request;
     const key = decodeURIComponent(url.pathname.split('/').slice(2).join('/'));
     if (this.#rules !== 'R2' && 'if-none-match' in headers) return error(501, 'NotImplemented');
     if (key === '') return this.#ofBucket(request);
-    if (!['GET', 'HEAD'].includes(method) && this.#lock?.lock.covers(key) === true)
-      return error(this.#lock.status, LOCKED);
+    return this.#refusal(method, key) ?? this.#ofObject(key, request);
+  }
+
+  #refusal(method: string, key: string): Response | undefined {
+    const isRefused = !['GET', 'HEAD'].includes(method) && this.#lock?.lock.covers(key) === true;
+    return isRefused ? error(this.#lock.status, LOCKED) : undefined;
+  }
+
+  #ofObject(key: string, request: Received): Response {
+    const { method, url, headers, body } = request;
     if (url.searchParams.has('uploads') || url.searchParams.has('uploadId'))
       return this.#ofUpload(key, request);
     if (method === 'PUT') return this.#store(key, body, String(headers[WRITE]), request);
