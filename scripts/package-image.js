@@ -7,7 +7,8 @@ const CHANGES = [
   [/^FROM \S+ AS compiled\n.*?\n\n/ms, 'FROM scratch AS compiled\nCOPY dist /build/dist\n\n'],
   [/From the repository(.*\n.*)images\/Containerfile/, "From the package's folder$1dist/image/Containerfile"],
 ];
-const IGNORE = '*\n!bin\n!dist\n!images/fill-compile-cache.js\n!package.json\n!LICENSE\n**/*.d.ts\n';
+const IGNORE =
+  '*\n!bin\n!dist\n!images/add-mariadb-10.11\n!images/fill-compile-cache.js\n!package.json\n!LICENSE\n**/*.d.ts\n';
 
 export function writePackageImage(root) {
   let text = readFileSync(join(root, 'images/Containerfile'), 'utf8');

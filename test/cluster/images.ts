@@ -66,11 +66,6 @@ export async function buildReleaseImages(): Promise<ReleaseArchives> {
   };
 }
 
-/** Returns the archive of `localhost/holdfast-database:newer`, which has MariaDB 11.8. */
-export async function buildNewerDatabaseImage(): Promise<string> {
-  return join(await build(['--newer']), 'holdfast-database-newer.tar');
-}
-
 /** Returns the archive of `wordpress:6-apache`, built from Debian's packages. */
 export async function buildWordPressImage(): Promise<string> {
   return join(await build(['--wordpress']), 'wordpress.tar');

@@ -1,6 +1,6 @@
 /**
- * Changes `database.settings` and `database.image` of an App while clients write. Each test continues from the previous
- * one. The first run builds an image with MariaDB 11.8, which takes minutes.
+ * Changes `database.settings` and `database.upgradeTo` of an App while clients write. Each test continues from the previous
+ * one.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -8,12 +8,10 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { parseConnectionUrl } from '../../src/database/connection-url.ts';
 import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
 import { conditionOf } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { buildNewerDatabaseImage } from '../cluster/images.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 
-const NEWER = 'localhost/holdfast-database:newer';
 const DYNAMIC = { max_allowed_packet: '64M', max_connections: 99, long_query_time: 0.5, userstat: true };
 const VALUES = 'SELECT @@max_allowed_packet, @@max_connections, @@long_query_time, @@userstat';
 
@@ -24,10 +22,10 @@ describe('the settings and the version of a database', () => {
   let topology = 'single';
 
   before(async () => {
-    const newer = await buildNewerDatabaseImage();
     const holdfast = resources.use(await startHoldfast());
-    await holdfast.cluster.load([newer]);
-    app = resources.use(await ReplicatedApp.start(holdfast, 'settings'));
+    app = resources.use(await ReplicatedApp.start(holdfast, 'settings', { upgradeTo: '10.11' }));
+    await app.apply({ topology });
+    await app.ready();
     writers = resources.use(await app.writers());
   });
   after(() => resources.disposeAsync());
@@ -85,7 +83,7 @@ describe('the settings and the version of a database', () => {
     await apply({ ...DYNAMIC, innodb_ft_min_token_size: 2 });
     await app.ready();
     await app.well(3);
-    await untilAll(`${VALUES}, @@innodb_ft_min_token_size`, '67108864 99 0.5 1 2');
+    await untilAll(`${VALUES}, @@innodb_ft_min_token_size, LEFT(VERSION(), 5)`, '67108864 99 0.5 1 2 10.11');
   });
 
   it('resets removed settings on every member without a restart', async () => {
@@ -97,7 +95,7 @@ describe('the settings and the version of a database', () => {
 
   it('upgrades to 11.8 with the primary last', async (t) => {
     const [{ primary }, since] = [await app.lease(), performance.now()];
-    await apply({ max_connections: 99 }, { image: NEWER });
+    await apply({ max_connections: 99 }, { upgradeTo: '11.8' });
     await app.ready();
     await app.well(3);
     await untilAll("SELECT VERSION() LIKE '11.8.%', @@max_connections, @@innodb_ft_min_token_size", '1 99 3');
@@ -110,6 +108,6 @@ describe('the settings and the version of a database', () => {
     assert.deepEqual(await writers.contradictions(), []);
   });
 
-  it('refuses to go back to the default image', () =>
-    isRefused(apply({ max_connections: 99 }), /last used by MariaDB 11\.8/));
+  it('refuses a series that the image lacks', () =>
+    isRefused(apply({ max_connections: 99 }, { upgradeTo: '12.3' }), /image has MariaDB 10\.11 and 11\.8/));
 });
