@@ -109,3 +109,29 @@ for (const [name, [holds, write, harmless, lock]] of Object.entries(CASES))
       for (const session of [holder, ...others]) session.close();
     }
   });
+
+test('a replica says so while it repeats the copy of a table', async () => {
+  let now = 0;
+  const blockers = new ApplyBlockers({
+    connect: () => connect(servers.replica),
+    clock: () => now,
+    log: () => undefined,
+  });
+  const warnings = (): string => {
+    now += 2_000;
+    blockers.check({ isUrgent: false });
+    return blockers.warnings.join();
+  };
+  // Only the replica has rows, and the constraint makes each of them slow to copy.
+  await replica.run('SET sql_log_bin = 0', 'INSERT INTO other SELECT seq, 0 FROM seq_3_to_2000');
+  try {
+    await primary.run("ALTER TABLE other ADD CHECK (MD5(REPEAT('x', 500000 + id)) <> ''), ALGORITHM = COPY");
+    await until('the copy is named', async () =>
+      /repeating a change.*a failover to it would wait/.test(warnings()),
+    );
+    await caughtUp();
+    await until('the warning has ended', async () => warnings() === '');
+  } finally {
+    now = Infinity;
+  }
+});

@@ -25,6 +25,12 @@ const TIMING = {
 const NO_PLUGIN =
   "replication waits for a lock, and its holder is unknown: install MariaDB's plugin metadata_lock_info";
 
+const REPEATS_ALTER =
+  'it is repeating a change of a large table, and applies later writes only afterwards. They are safe, but a failover to it would wait until then';
+/** The states of a replication thread that copies a table, or rebuilds it in place. */
+const IS_ALTERING = `EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+  WHERE USER = 'system user' AND STATE IN ('copy to tmp table', 'altering table', 'Enabling keys'))`;
+
 export interface Blocker extends LockHolder {
   /** When it was first seen to block. */
   readonly since: number;
@@ -50,6 +56,8 @@ export class ApplyBlockers {
   #blockers: readonly Blocker[] = [];
   #ended: readonly (Blocker & { readonly at: number })[] = [];
   #isUnknown = false;
+  /** When the replica was first seen to repeat the change of a table. */
+  #altersSince: number | undefined;
   #lastFailure: string | undefined;
 
   constructor(deps: ApplyBlockersDependencies) {
@@ -60,6 +68,7 @@ export class ApplyBlockers {
     const now = this.#deps.clock();
     return [
       ...(this.#isUnknown ? [NO_PLUGIN] : []),
+      ...(now - (this.#altersSince ?? now) >= TIMING.report ? [REPEATS_ALTER] : []),
       ...this.#blockers
         .filter(({ since }) => now - since >= TIMING.report)
         .map(
@@ -81,7 +90,15 @@ export class ApplyBlockers {
     this.#isWatching = true;
     void this.#watch()
       .catch((error: unknown) => this.#failed(messageOf(error)))
-      .then(() => ([this.#isWatching, this.#blockers, this.#isUnknown] = [false, [], false]));
+      .then(
+        () =>
+          ([this.#isWatching, this.#blockers, this.#isUnknown, this.#altersSince] = [
+            false,
+            [],
+            false,
+            undefined,
+          ]),
+      );
   }
 
   async #watch(): Promise<void> {
@@ -90,8 +107,10 @@ export class ApplyBlockers {
     await sleep(TIMING.poll, undefined, { ref: false });
     const session = await connect();
     try {
-      while (clock() < this.#checksUntil || this.#blockers.length > 0) {
+      while (clock() < this.#checksUntil || this.#blockers.length > 0 || this.#altersSince !== undefined) {
         await this.#poll(session);
+        const isAltering = (await session.text(IS_ALTERING)) === '1';
+        this.#altersSince = isAltering ? (this.#altersSince ?? clock()) : undefined;
         await sleep(TIMING.poll, undefined, { ref: false });
       }
     } finally {
