@@ -80,15 +80,24 @@ export async function sendGuarded(
     return send();
   }
   if (isAllowed(statement, 'copies-table') || optimisesTable(statement.sql)) return send();
-  const isOnline = await copiesOnline(context.connection);
-  const alter = asAlterTable(statement.sql);
+  return sendUnlessBlocking(context.connection, sendText, statement.sql, table);
+}
+
+async function sendUnlessBlocking(
+  connection: Connection,
+  sendText: (sql: string) => Promise<unknown>,
+  sql: string,
+  table: LargeTable,
+): Promise<unknown> {
+  const isOnline = await copiesOnline(connection);
+  const alter = asAlterTable(sql);
   if (isOnline && partitionWork(alter) === undefined) return sendOnline(sendText, alter, table);
   if (isOnline && partitionWork(alter) === 'copies')
     throw new AlterationRefused(copyText(table, 'its rows move between partitions'));
-  const chosen = chosenAlgorithm(statement.sql);
+  const chosen = chosenAlgorithm(sql);
   if (chosen === 'COPY' || chosen === 'DEFAULT')
     throw new AlterationRefused(copyText(table, `it asks for ALGORITHM=${chosen}`));
-  return sendWithoutCopy(context.connection, send, table);
+  return sendWithoutCopy(connection, () => sendText(sql), table);
 }
 
 async function copiesOnline(connection: Connection): Promise<boolean> {
@@ -97,18 +106,21 @@ async function copiesOnline(connection: Connection): Promise<boolean> {
 }
 
 /** What needs a lock but no copy, such as a FULLTEXT index, runs as it does on an older server. */
+function attemptsFor(sql: string): string[] {
+  const chosen = chosenAlgorithm(sql);
+  return [
+    ...(asksForLock(sql) ? [] : [withoutLock(sql)]),
+    ...(chosen === 'COPY' || chosen === 'DEFAULT' ? [] : [withOption(sql, 'ALGORITHM', chosen ?? 'INPLACE')]),
+  ];
+}
+
 async function sendOnline(
   send: (sql: string) => Promise<unknown>,
   sql: string,
   table: LargeTable,
 ): Promise<unknown> {
-  const chosen = chosenAlgorithm(sql);
-  const attempts = [
-    ...(asksForLock(sql) ? [] : [withoutLock(sql)]),
-    ...(chosen === 'COPY' || chosen === 'DEFAULT' ? [] : [withOption(sql, 'ALGORITHM', chosen ?? 'INPLACE')]),
-  ];
   let cause: unknown;
-  for (const attempt of attempts)
+  for (const attempt of attemptsFor(sql))
     try {
       return await send(attempt);
     } catch (error) {

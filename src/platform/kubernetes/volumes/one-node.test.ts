@@ -35,16 +35,17 @@ const objects = onOneNode(
 ).map(({ manifest }) => manifest);
 
 test('services and jobs that volumes connect require one node, and the others stay free', () => {
-  const groupOf = (name: string): string | undefined => {
+  const groupOf = (name: string): unknown => {
     const found = objects.find(
       (one) => one.metadata.name === `blog-${name}` && /Deployment|CronJob/.test(one.kind),
     );
     const pod = (valueAt(found, 'spec', 'template') ??
       valueAt(found, 'spec', 'jobTemplate', 'spec', 'template')) as PodTemplateSpec;
     const [term] = pod.spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+    const label = valueAt(pod, 'metadata', 'labels', GROUP_LABEL);
     // Only a pod that matches its own requirement can be the first.
-    assert.equal(term?.labelSelector?.matchLabels?.[GROUP_LABEL], pod.metadata?.labels?.[GROUP_LABEL]);
-    return pod.metadata?.labels?.[GROUP_LABEL];
+    assert.equal(valueAt(term, 'labelSelector', 'matchLabels', GROUP_LABEL), label);
+    return label;
   };
   assert.deepEqual(['web', 'api', 'both', 'sweep', 'apart', 'free'].map(groupOf), [
     'a',
