@@ -25,6 +25,16 @@ export interface ManagedDatabase {
   readonly upgradeTo?: string;
   /** Over how many zones the servers must spread, if the file requires that. */
   readonly zones?: number;
+  /** The names and the port under which a pod reaches its SQL proxy, if the file sets them. */
+  readonly hostNames?: readonly string[];
+  readonly hostPort?: number;
+  /** The logins that a pod's SQL proxy accepts in place of the service's account. Without a secret, the password is empty. */
+  readonly logins?: readonly {
+    readonly user: string;
+    readonly password?: { readonly secret: string; readonly key: string };
+  }[];
+  /** The SQL files for a new database, relative to the folder of `holdfast.yaml`. */
+  readonly initialData?: readonly string[];
   /** The schema's name on the server. */
   readonly name: string;
   /** The size of the InnoDB buffer pool, in bytes. */

@@ -11,7 +11,14 @@ export const DATABASE_PARTS = [
 ];
 
 export function getsDatabaseParts({ databaseVariables }: Service): boolean {
-  return databaseVariables !== 'url';
+  return (databaseVariables ?? 'all') === 'all';
+}
+
+/** Returns whether the service's own value, or none, takes the place of one of Holdfast's URLs. */
+export function replacesUrl({ env, databaseVariables }: Service, name: string): boolean {
+  return (
+    name.startsWith('DATABASE_') && (databaseVariables === 'none' || (name === 'DATABASE_URL' && name in env))
+  );
 }
 
 /** Returns the component variables that Holdfast sets although `holdfast.yaml` does not mention them. */

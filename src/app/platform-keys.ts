@@ -29,6 +29,7 @@ export function notesForMachine({ services, database, router, networkPolicy }: A
         ...placement,
         'resources.limits': resources?.limits,
         podPatch,
+        hostNames: service.hostNames,
       };
       return [...onlyOnKubernetes(`services.${service.name}`, keys), ...notMounted(service)];
     }),
@@ -43,6 +44,9 @@ export function notesForMachine({ services, database, router, networkPolicy }: A
     ...onlyOnKubernetes('database', {
       ...managed?.placement,
       zones: managed?.zones,
+      hostNames: managed?.hostNames,
+      hostPort: managed?.hostPort,
+      logins: managed?.logins,
       maxStorage: managed?.maxStorage,
       'resources.limits': managed?.resources?.limits,
     }),

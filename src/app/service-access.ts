@@ -15,6 +15,9 @@ export function servicesWithAccount({ services }: Pick<App, 'services'>): Servic
 /** The default of `database.primaryWait`, in ms. */
 export const PRIMARY_WAIT = 30_000;
 
+/** The default of `database.hostPort`. */
+export const USUAL_DATABASE_PORT = 3306;
+
 /** The ports of the SQL proxy in a pod, which it shares with the service. They are below the range of outgoing connections. */
 export const SQL_PROXY_PORTS = { proxyWrites: 23_306, proxyReads: 23_308, proxyMetrics: 23_380 } as const;
 

@@ -166,7 +166,11 @@ export interface Service {
    * With `url`, the service does not get the components of `DATABASE_URL`. Unset means `all`, plus a warning about
    * `.env` clashes.
    */
-  readonly databaseVariables?: 'all' | 'url';
+  readonly databaseVariables?: 'all' | 'url' | 'none';
+  /** The names under which the pods of the App reach it. */
+  readonly hostNames?: readonly string[];
+  /** The port on which users reach the main port directly. */
+  readonly publish?: number;
   readonly resources?: Resources;
   readonly instances: InstanceCount;
   /** How long a stateless instance may drain, and how long any instance may take to exit after its stop signal, in ms. */

@@ -1,4 +1,5 @@
 /** The variables that tell an instance where its ports, volumes, files and other services are, and templates that use them. Pure. */
+import { defined } from '../base/defined.ts';
 import { hostAndPort } from '../base/host-and-port.ts';
 import type { App, NamedPort, Service } from './model.ts';
 
@@ -11,9 +12,15 @@ export interface ServicePort extends NamedPort {
   readonly isMain: boolean;
 }
 
-export function portsOf({ isWorker, isTcp, port = DEFAULT_PORT, ports = {} }: Service): ServicePort[] {
+export function portsOf({
+  isWorker,
+  isTcp,
+  port = DEFAULT_PORT,
+  publish,
+  ports = {},
+}: Service): ServicePort[] {
   return [
-    ...(isWorker ? [] : [{ name: isTcp ? 'tcp' : 'http', port, isMain: true }]),
+    ...(isWorker ? [] : [{ name: isTcp ? 'tcp' : 'http', port, isMain: true, ...defined({ publish }) }]),
     ...Object.entries(ports).map(([name, named]) => ({ ...named, name, isMain: false })),
   ];
 }

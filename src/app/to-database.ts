@@ -1,10 +1,10 @@
 /** Converts the validated `database` into its model. */
 import { defined } from '../base/defined.ts';
 import { toSettings } from './database-settings.ts';
-import type { Database, DeclaredAccount, ExternalDatabase } from './model.ts';
+import type { Database, DeclaredAccount, ExternalDatabase, ManagedDatabase } from './model.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toPlacement, toResources } from './to-placement.ts';
-import { toSource } from './to-service.ts';
+import { toSource, unlessEmpty } from './to-service.ts';
 import { defaultDatabaseName } from './validation/cross-field.ts';
 
 /** The default number of servers: a primary, a standby, and a replica that can replace the standby. */
@@ -26,6 +26,10 @@ export function toDatabase(database: NonNullable<AppFile['database']>, file: App
     ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
     ...defined({
       accounts: toAccounts(database),
+      hostNames: server.hostNames,
+      hostPort: server.hostPort,
+      logins: toLogins(database),
+      initialData: unlessEmpty(server.initialData ?? []),
       failoverTimeout,
       primaryWait: server.primaryWait,
       queryStatistics: onlyFalse(server.queryStatistics),
@@ -50,6 +54,14 @@ function onlyFalse(value: boolean | undefined): false | undefined {
 function toAccounts({ accounts = {} }: NonNullable<AppFile['database']>): DeclaredAccount[] | undefined {
   const declared = Object.entries(accounts).map(([name, account]) => ({ name, ...account }));
   return declared.length === 0 ? undefined : declared.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function toLogins({ logins = {} }: NonNullable<AppFile['database']>): ManagedDatabase['logins'] {
+  const all = Object.entries(logins).map(([user, { secret, key = '' }]) => ({
+    user,
+    ...defined({ password: secret === undefined ? undefined : { secret, key } }),
+  }));
+  return unlessEmpty(all.toSorted((a, b) => (a.user < b.user ? -1 : 1)));
 }
 
 function toExternal({ url = {}, replicas }: NonNullable<AppFile['database']>): ExternalDatabase {

@@ -33,6 +33,7 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
   return {
     name,
     ...defined({ run, image, build: toBuild(service), databaseVariables, rollout: service.rollout }),
+    ...defined({ hostNames: service.hostNames, publish: service.publish }),
     env: mapValues(service.env, toSource),
     health: toHealth(service),
     ...defined({ resources: toResources(reserved, file.resources, service.resources) }),

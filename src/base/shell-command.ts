@@ -20,6 +20,18 @@ export function containerCommand(run: string, stopSignal: NodeJS.Signals = 'SIGT
   return ['/bin/sh', '-c', asExec(run) ?? `${forward}\n(${untilExited(run, stopSignal)}\n) &\nwait $!`];
 }
 
+/** Debian's `/bin/sh` drops the variables whose names it could not assign, such as `spring.profile`. */
+export function hasNonShellNames(names: readonly string[]): boolean {
+  return names.some((name) => !/^[A-Za-z_]\w*$/.test(name));
+}
+
+/** Returns the words of a line that means the same without a shell. */
+export function plainWords(run: string): string[] | undefined {
+  return /^[\w./-]+( +[\w@%+=:,./-]+)* *$/.test(run) && !OWN_WORD.test(run)
+    ? run.trim().split(/ +/)
+    : undefined;
+}
+
 /** Returns undefined unless the line is one simple command. */
 function asExec(run: string): string | undefined {
   const variables = VARIABLES.exec(run)?.[0] ?? '';

@@ -125,7 +125,7 @@ function report({ text, notes, builds }: ComposeResult, next: readonly string[])
   return [
     ...section('Not translated, or to check:', notes),
     ...section(
-      'These volumes start empty, even where the image has files. `holdfast volume import` fills them:',
+      "These volumes start with the image's files. `holdfast volume import` brings their data along:",
       volumes.map(({ name }) => name),
     ),
     ...section('Build these images, and push them where your cluster can pull them:', builds),

@@ -20,6 +20,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
   kubernetes: [
     'name',
     'run',
+    'publish',
     'build',
     'strategy',
     'rollout',
@@ -37,6 +38,8 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'user',
     'runAsRoot',
     'port',
+    'publish',
+    'hostNames',
     'placement',
     'podPatch',
     'strategy',
@@ -58,6 +61,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
 export const ENVIRONMENT_KEYS: KeysByPlatform = {
   kubernetes: [
     'env',
+    'hostNames',
     'dependsOn',
     'databaseAccount',
     'ledgerAccess',
@@ -103,7 +107,7 @@ export function kubernetesRevisionHash(
     databaseVariables: _,
     ...others
   } = hashedKeys(service, 'kubernetes');
-  const optOut = getsDatabaseParts(service) ? [] : ['databaseVariables: url'];
+  const optOut = getsDatabaseParts(service) ? [] : [`databaseVariables: ${service.databaseVariables}`];
   const layout = [
     image,
     withSortedKeys(environment, VARIABLES_ORDER),
@@ -135,7 +139,7 @@ export function machineRevisionHash(
     contract,
     stateful: stateful !== undefined,
     ...defined({ isWorker }),
-    ...(getsDatabaseParts(service) ? {} : { databaseVariables: 'url' }),
+    ...(getsDatabaseParts(service) ? {} : { databaseVariables: service.databaseVariables }),
   };
   return shortDigest(
     JSON.stringify(isEmpty(others) ? layout : { ...layout, others: withSortedKeys(others) }),

@@ -2,6 +2,14 @@
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'machine/sql-proxy.test.ts': ['database.primaryWait', 'services.databaseProxy'],
   'machine/activity.test.ts': ['database.queryStatistics'],
+  '../src/app/init/compose/compose-file.test.ts': [
+    'database.hostNames',
+    'database.hostPort',
+    'database.logins',
+    'database.initialData',
+    'services.hostNames',
+    'services.publish',
+  ],
   'machine/declared-accounts.test.ts': ['database.accounts'],
   'kubernetes/database-accounts.soak.ts': ['database.maxStorage'],
   'machine/maintenance.test.ts': ['maintenance'],

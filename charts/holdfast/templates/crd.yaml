@@ -115,6 +115,11 @@ spec:
                       port:
                         description: The container's port (by default 8080), or `none` for a worker, which gets no requests.
                         x-kubernetes-int-or-string: true
+                      publish:
+                        type: integer
+                        minimum: 1
+                        maximum: 65535
+                        description: The port on which users reach `port` directly, beside the router.
                       protocol:
                         type: string
                         enum:
@@ -225,10 +230,10 @@ spec:
                             - rule: "!has(self.from) && !has(self.file)"
                               message: "from and file are for a machine; on a cluster write { secret: NAME, key: KEY }"
                         x-kubernetes-validations:
-                          - rule: self.all(key, key.matches(r'^[A-Za-z_][A-Za-z0-9_]*$') && size(key) <= 250)
-                            message: each name in this map must match ^[A-Za-z_][A-Za-z0-9_]*$ and have at most 250 characters
-                          - rule: self.all(name, !(name in ['PORT', 'HOST', 'DATABASE_URL', 'INSTANCE', 'ROUTER_URL']))
-                            message: PORT, HOST, DATABASE_URL, INSTANCE, ROUTER_URL are set by Holdfast itself
+                          - rule: self.all(key, key.matches(r'^[ -.0-<>-~]+$') && size(key) <= 250)
+                            message: each name in this map must match ^[ -.0-<>-~]+$ and have at most 250 characters
+                          - rule: self.all(name, !(name in ['PORT', 'HOST', 'INSTANCE', 'ROUTER_URL']))
+                            message: PORT, HOST, INSTANCE, ROUTER_URL are set by Holdfast itself
                       envFrom:
                         type: array
                         maxItems: 20
@@ -339,6 +344,15 @@ spec:
                           pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                           maxLength: 40
                           description: The name of a service.
+                      hostNames:
+                        type: array
+                        maxItems: 20
+                        description: The names under which the App's pods reach it on Kubernetes, such as the one in their code.
+                        items:
+                          type: string
+                          pattern: ^\w[\w.-]*$
+                          maxLength: 253
+                          description: One name.
                       health:
                         type: object
                         description: The health checks.
@@ -506,7 +520,8 @@ spec:
                         enum:
                           - all
                           - url
-                        description: Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default) or only the URLs.
+                          - none
+                        description: Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default), only the URLs, or none.
                       resources:
                         type: object
                         description: The Kubernetes resources of each instance.
@@ -1135,6 +1150,50 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(key) <= 40)
                           message: each name in this map must match ^[a-z]([-a-z0-9]*[a-z0-9])?$ and have at most 40 characters
+                    hostNames:
+                      type: array
+                      maxItems: 20
+                      description: The names that lead to each pod's SQL proxy on Kubernetes, such as the one in the application's code.
+                      items:
+                        type: string
+                        pattern: ^\w[\w.-]*$
+                        maxLength: 253
+                        description: One name.
+                    hostPort:
+                      type: integer
+                      minimum: 1024
+                      maximum: 65535
+                      description: The port of `hostNames`, by default 3306.
+                    logins:
+                      type: object
+                      maxProperties: 10
+                      description: Further logins that each pod's SQL proxy accepts on Kubernetes. They get the service's own account.
+                      additionalProperties:
+                        type: object
+                        description: One login.
+                        properties:
+                          secret:
+                            type: string
+                            pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                            maxLength: 253
+                            description: The Secret with the password. Without one, the password is empty.
+                          key:
+                            type: string
+                            pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
+                            maxLength: 253
+                            description: The key inside that Secret.
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^[!-~]+$') && size(key) <= 80)
+                          message: each name in this map must match ^[!-~]+$ and have at most 80 characters
+                    initialData:
+                      type: array
+                      maxItems: 200
+                      description: SQL files that `up` and `deploy` import into a new database, in this order.
+                      items:
+                        type: string
+                        pattern: .
+                        maxLength: 4096
+                        description: One file, which may be compressed.
                     upgradeTo:
                       type: string
                       pattern: ^\d+\.\d+$

@@ -3,6 +3,7 @@
  * A `#` directly before a key marks an example, and `# ` marks a comment. No example contains a secret.
  */
 import { toYaml } from '../../base/yaml-output.ts';
+import { databaseUrlFor } from './database-url.ts';
 import { recognise, toLabel, type AppGuess } from './recognise.ts';
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';
 
@@ -42,7 +43,7 @@ function nameLine(guess: AppGuess): string {
 
 function services(guess: AppGuess, facts: FolderFacts): string {
   const [first, ...others] = guess.services;
-  const rest = others.map((other) => service(other) + build(other, facts));
+  const rest = others.map((other) => service(other) + build(other, facts) + urlLines(facts));
   return ['services:', firstService(first, facts), ...rest].join('\n');
 }
 
@@ -68,13 +69,21 @@ function firstService(guess: ServiceGuess, facts: FolderFacts): string {
       : `
     # The path of the readiness probe, which must return 2xx.
     health: { ready: ${scalar(guess.ready)} }`;
-  return `${service(guess)}${build(guess, facts)}${health}
-    #env:
+  return `${service(guess)}${build(guess, facts)}${health}${urlLines(facts) || '\n    #env:'}
     #  LOG_LEVEL: { value: info }
     #  # Keep secrets out of this file: this one is generated at the first start ...
     #  TOKEN_KEY: { generate: 32 }
     #  # ... and on a machine this one comes from the shell that runs \`holdfast up\`.
     #  MAIL_PASSWORD: { from: MAIL_PASSWORD }${guess.runsOnce ? '' : SEVERAL_INSTANCES}`;
+}
+
+function urlLines(facts: FolderFacts): string {
+  const template = databaseUrlFor(facts);
+  if (template === undefined) return '';
+  return `
+    env:
+      # The form that this project's driver reads.
+      DATABASE_URL: { template: '${template}' }`;
 }
 
 const SEVERAL_INSTANCES = `

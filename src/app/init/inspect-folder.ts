@@ -56,7 +56,9 @@ export async function inspectFolder(folder: string): Promise<FolderFacts> {
 const MOST_CHARACTERS = 200_000;
 
 async function textsIn(root: string): Promise<Record<string, string>> {
-  const names = (await list(root)).filter((entry) => entry.isFile() && FRAMEWORK_FILES.includes(entry.name));
+  const names = (await list(root)).filter(
+    (entry) => entry.isFile() && (FRAMEWORK_FILES.includes(entry.name) || entry.name.endsWith('.csproj')),
+  );
   const read = names.map(async ({ name }) => {
     const text = fileText(await readFile(join(root, name))) ?? '';
     return [name, text.slice(0, MOST_CHARACTERS)] as const;

@@ -18,10 +18,13 @@ export const FRAMEWORK_FILES: readonly string[] = [
   'composer.json',
   '.env.example',
   'pom.xml',
+  'build.gradle',
+  'build.gradle.kts',
+  'go.mod',
 ];
 
 const CLIENTS =
-  /mysqlclient|pymysql|asyncmy|aiomysql|mysql-connector|mariadb|\bmysql2\b|trilogy|DB_CONNECTION=mysql/i;
+  /mysqlclient|pymysql|asyncmy|aiomysql|mysql-connector|mariadb|\bmysql2\b|trilogy|go-sql-driver|driver\/mysql|mysqlconnector|\.mysql"|mysql\.data|DB_CONNECTION=mysql/i;
 
 /** Whether one of the files mentions a MariaDB client library. */
 export function namesMariadb({ texts = {} }: FolderFacts): boolean {
@@ -75,7 +78,7 @@ function spring({ subfolders, texts = {} }: FolderFacts): Framework | undefined 
   const project = texts['pom.xml'];
   if (project === undefined || !project.includes('spring-boot')) return undefined;
   const database = CLIENTS.test(project)
-    ? 'SPRING_DATASOURCE_URL=jdbc:mariadb://$DATABASE_HOST:$DATABASE_PORT/$DATABASE_NAME ' +
+    ? `SPRING_DATASOURCE_URL=jdbc:${project.includes('mysql-connector') ? 'mysql' : 'mariadb'}://$DATABASE_HOST:$DATABASE_PORT/$DATABASE_NAME ` +
       'SPRING_DATASOURCE_USERNAME=$DATABASE_USER SPRING_DATASOURCE_PASSWORD=$DATABASE_PASSWORD '
     : '';
   const isBuilt = subfolders.some(

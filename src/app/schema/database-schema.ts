@@ -8,8 +8,10 @@ import {
   durationWithin,
   filePath,
   group,
+  hostNames,
   imageName,
   label,
+  listOf,
   mapOf,
   objectName,
   size,
@@ -17,7 +19,7 @@ import {
   text,
   wholeNumber,
 } from './schema-terms.ts';
-import { replicasSource, urlSource } from './value-source.ts';
+import { replicasSource, secretKey, secretName, urlSource } from './value-source.ts';
 
 const settingName = text("the name of one of MariaDB's system variables, such as max_connections", {
   pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,
@@ -51,6 +53,15 @@ const account = group('access and timeLimit', {
     .prefault('5m')
     .describe('How long one of its statements may run before the server aborts it.'),
 }).describe('One account.');
+
+const login = group('secret, key', {
+  secret: secretName.optional().describe('The Secret with the password. Without one, the password is empty.'),
+  key: secretKey.optional().describe('The key inside that Secret.'),
+})
+  .refine(({ secret, key }) => (secret === undefined) === (key === undefined), {
+    error: 'both secret and key, or {} for an empty password',
+  })
+  .describe('One login.');
 
 export const database = group('topology and more', {
   topology: z
@@ -113,6 +124,30 @@ export const database = group('topology and more', {
   })
     .optional()
     .describe('Accounts for people and tools, by name.'),
+  hostNames: hostNames
+    .optional()
+    .describe(
+      "The names that lead to each pod's SQL proxy on Kubernetes, such as the one in the application's code.",
+    ),
+  hostPort: wholeNumber(1_024, 65_535).optional().describe('The port of `hostNames`, by default 3306.'),
+  logins: mapOf(
+    text('a user name such as root', { pattern: /^[!-~]+$/, longest: 80 }).refine(
+      (name) => !name.startsWith('holdfast'),
+      { error: 'a name that does not begin with holdfast' },
+    ),
+    login,
+    {
+      error: 'a map from a user to its password, such as root: { secret: shop, key: ROOT_PASSWORD }',
+      most: 10,
+    },
+  )
+    .optional()
+    .describe(
+      "Further logins that each pod's SQL proxy accepts on Kubernetes. They get the service's own account.",
+    ),
+  initialData: listOf(filePath.describe('One file, which may be compressed.'), '[./init.sql]', 200)
+    .optional()
+    .describe('SQL files that `up` and `deploy` import into a new database, in this order.'),
   upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
     .optional()
     .describe('A MariaDB series that Holdfast is not tested with, to which the data may be converted.'),

@@ -78,6 +78,9 @@ export const processShape = {
     )
     .optional()
     .describe("The container's port (by default 8080), or `none` for a worker, which gets no requests."),
+  publish: wholeNumber(1, 65_535)
+    .optional()
+    .describe('The port on which users reach `port` directly, beside the router.'),
   protocol: z
     .enum(['http', 'h2c', 'tcp'], { error: 'http, h2c (for gRPC and HTTP/2) or tcp' })
     .optional()

@@ -126,6 +126,23 @@ export const variableName = text('a variable name: letters, digits and _', {
   longest: 250,
 });
 
+/** Kubernetes takes any printable ASCII but `=`, and programs have names such as `spring.profile` or `Logging:Level`. */
+export const containerVariableName = text('a variable name: printable ASCII characters other than = and /', {
+  pattern: /^[ -.0-<>-~]+$/,
+  longest: 250,
+});
+
+/** Compose also allows underscores and capitals. */
+export const hostNames = z
+  .array(
+    text('a host name such as db or mysql_db', { pattern: /^\w[\w.-]*$/, longest: 253 })
+      .refine((name) => name !== 'localhost', { error: 'a name other than localhost' })
+      .describe('One name.'),
+    { error: 'a list such as [db]' },
+  )
+  .min(1, { error: 'at least one name' })
+  .max(20, { error: 'at most 20 names' });
+
 /** A name that is valid for most Kubernetes objects (an RFC 1123 subdomain). */
 export function objectName(error: string): z.ZodString {
   return text(error, { pattern: /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, longest: 253 });

@@ -4,10 +4,12 @@ import { placementShape } from './placement-schema.ts';
 import { processShape } from './process-schema.ts';
 import { resources } from './resources-schema.ts';
 import {
+  containerVariableName,
   duration,
   durationWithin,
   group,
   headerName,
+  hostNames,
   httpPath,
   imageName,
   kubernetesMap,
@@ -50,13 +52,7 @@ const volumes = mapOf(volumeName, volume, {
 });
 
 /** The variables that Holdfast sets for each instance, which the file cannot override. */
-export const RESERVED_VARIABLES: readonly string[] = [
-  'PORT',
-  'HOST',
-  'DATABASE_URL',
-  'INSTANCE',
-  'ROUTER_URL',
-];
+export const RESERVED_VARIABLES: readonly string[] = ['PORT', 'HOST', 'INSTANCE', 'ROUTER_URL'];
 
 /** The names of Holdfast's own components. Services cannot use them, because both become objects named APP-NAME. */
 export const COMPONENT_NAMES: readonly string[] = ['database', 'migrator', 'router', 'routers'];
@@ -180,7 +176,7 @@ const rollout = group('steps, hold, pauseAt, lowTraffic, userHeader', {
 });
 
 const variables = mapOf(
-  variableName.refine((name) => !RESERVED_VARIABLES.includes(name), {
+  containerVariableName.refine((name) => !RESERVED_VARIABLES.includes(name), {
     error: `a name other than ${RESERVED_VARIABLES.join(', ')}, which Holdfast sets for each instance`,
   }),
   envSource,
@@ -223,6 +219,9 @@ export const service = group('run, image and more', {
   dependsOn: listOf(label.describe('The name of a service.'), '[cache]', 20)
     .optional()
     .describe('The services that must be ready before an instance starts. It gets their addresses.'),
+  hostNames: hostNames
+    .optional()
+    .describe("The names under which the App's pods reach it on Kubernetes, such as the one in their code."),
   health: health.prefault({}).describe('The health checks.'),
   stateful: stateful
     .optional()
@@ -253,10 +252,10 @@ export const service = group('run, image and more', {
       'Whether the service may change the schema itself. That gives it every table, also those of the ledger.',
     ),
   databaseVariables: z
-    .enum(['all', 'url'], { error: 'all or url' })
+    .enum(['all', 'url', 'none'], { error: 'all, url or none' })
     .optional()
     .describe(
-      'Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default) or only the URLs.',
+      'Whether to set the URLs and their parts such as DATABASE_HOST (the default), only URLs, or none.',
     ),
   resources: resources.optional().describe('The Kubernetes resources of each instance.'),
   instances: instances.prefault({}).describe('The number of instances, and the autoscaling targets.'),

@@ -4,7 +4,7 @@
  */
 import { valueAt } from '../../base/raw-value.ts';
 import type { App, Resources, Service } from '../model.ts';
-import { hasSqlProxy, SQL_PROXY_PORTS } from '../service-access.ts';
+import { hasSqlProxy, SQL_PROXY_PORTS, USUAL_DATABASE_PORT } from '../service-access.ts';
 import { portsOf } from '../service-variables.ts';
 import { hasOwnVolumes } from '../volumes.ts';
 import { refused, unknownService } from './cross-field.ts';
@@ -15,6 +15,7 @@ import { canSplitUsers } from '../listening-services.ts';
 /** @param data the raw file, which tells a key that was written from a default */
 export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
   const database = app.database?.topology === 'external' ? undefined : app.database;
+  const hostPort = database?.hostNames === undefined ? [] : [database.hostPort ?? USUAL_DATABASE_PORT];
   return [
     ...app.services.flatMap((service) => [
       ...checkProcess(service, data),
@@ -22,10 +23,11 @@ export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
       ...checkHealth(service, data),
       ...checkStateful(service, data),
       ...(hasSqlProxy(app, service)
-        ? checkTakenPorts(service, Object.values(SQL_PROXY_PORTS), 'for its SQL proxy')
+        ? checkTakenPorts(service, [...Object.values(SQL_PROXY_PORTS), ...hostPort], 'for its SQL proxy')
         : []),
       ...checkRollout(app, service, data),
       ...checkPorts(app, service),
+      ...checkNames(app, service, data),
       ...checkMounts(service),
       ...checkSharing(app, service, data),
       ...checkDependencies(app, service),
@@ -119,6 +121,36 @@ function checkStateful(service: Service, data: unknown): ValidationFinding[] {
   ];
 }
 
+function checkNames({ services, database }: App, service: Service, data: unknown): ValidationFinding[] {
+  const others = [
+    ...services.filter((other) => other !== service),
+    database?.topology === 'external' ? undefined : database,
+  ];
+  const taken = service.hostNames?.find((name) => others.some((other) => other?.hostNames?.includes(name)));
+  // A generated value is a key of a Secret, and a file on a machine.
+  const odd = Object.entries(service.env).filter(
+    ([name, { kind }]) => kind === 'generate' && !/^\w[\w.-]*$/.test(name),
+  );
+  return [
+    ...(service.isWorker
+      ? refused(data, pathOf(service), ['publish'], 'a service with port: none has no main port')
+      : []),
+    ...(portsOf(service).length === 0
+      ? refused(data, pathOf(service), ['hostNames'], 'the service has no port')
+      : []),
+    ...(taken === undefined
+      ? []
+      : [wrong(pathOf(service, 'hostNames'), `${taken} also names something else`, 'each name once')]),
+    ...odd.map(([name]) =>
+      wrong(
+        pathOf(service, 'env', name),
+        'a generated value cannot have this name',
+        'letters, digits, _, - and .',
+      ),
+    ),
+  ];
+}
+
 function checkTakenPorts(service: Service, taken: readonly number[], use: string): ValidationFinding[] {
   return portsOf(service)
     .filter(({ port }) => taken.includes(port))
@@ -167,7 +199,7 @@ function checkPorts({ services, router }: App, service: Service): ValidationFind
     router.tls?.port,
     ...services.flatMap(portsOf).map(({ publish }) => publish),
   ];
-  return own.flatMap(({ name, port, publish }, index) => [
+  return own.flatMap(({ name, port, publish, isMain }, index) => [
     ...(own.findIndex((other) => other.port === port) < index
       ? [
           wrong(
@@ -180,7 +212,7 @@ function checkPorts({ services, router }: App, service: Service): ValidationFind
     ...(publish !== undefined && published.filter((other) => other === publish).length > 1
       ? [
           wrong(
-            pathOf(service, 'ports', name, 'publish'),
+            pathOf(service, ...(isMain ? [] : ['ports', name]), 'publish'),
             `the router or another service also uses ${publish}`,
             'another port',
           ),

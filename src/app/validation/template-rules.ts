@@ -27,7 +27,8 @@ function layoutNames(service: Service): string[] {
 
 function holdfastVariables(app: App, service: Service): string[] {
   const { ledger, services } = app;
-  const database = hasDatabaseAccount(service) ? app.database : undefined;
+  const database =
+    hasDatabaseAccount(service) && service.databaseVariables !== 'none' ? app.database : undefined;
   return [
     ...(service.isWorker ? [] : ['HOST', 'PORT']),
     'INSTANCE',

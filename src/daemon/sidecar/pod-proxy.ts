@@ -17,7 +17,7 @@ const clock = (): number => performance.now();
 
 /** Listens until the signal is aborted. */
 export async function serveSqlProxy(
-  { direct, anyAgent, primaryWait, service, revision, hasStatistics }: SqlProxySettings,
+  { direct, anyAgent, primaryWait, service, revision, hasStatistics, hostPort, logins }: SqlProxySettings,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
@@ -30,10 +30,15 @@ export async function serveSqlProxy(
     clock,
     log,
   });
-  const hashes = [passwordHashes(direct.password)];
+  const hashes = new Map(
+    [...logins, [direct.user, direct.password] as const].map(([user, password]) => [
+      user,
+      [passwordHashes(password)],
+    ]),
+  );
   const proxy = new SqlProxy({
     routes,
-    passwords: (user) => (user === direct.user ? hashes : []),
+    passwords: Object.assign((user: string) => hashes.get(user) ?? [], { account: direct.user }),
     isEncrypted: true,
     primaryWait: () => primaryWait,
     statistics: {
@@ -55,7 +60,8 @@ export async function serveSqlProxy(
   });
   try {
     // Migrations take locks that are local to one server, so they never spread.
-    await proxy.listen(direct.user === migratorUser ? 'primary' : 'writes', PROXY_HOST, PORTS.proxyWrites);
+    for (const port of [PORTS.proxyWrites, hostPort ?? []].flat())
+      await proxy.listen(direct.user === migratorUser ? 'primary' : 'writes', PROXY_HOST, port);
     await proxy.listen('reads', PROXY_HOST, PORTS.proxyReads);
     // The pod's postStart hook waits for this port, so it comes last.
     await once(metrics.listen(PORTS.proxyMetrics), 'listening');

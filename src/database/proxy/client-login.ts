@@ -22,8 +22,12 @@ import {
 import { HEADER, packet, ProtocolError, ServerError } from './protocol/packets.ts';
 import { withoutLabel, type InstanceLabel } from './statistics/instance-label.ts';
 
-/** Returns the valid passwords of an account, the current one first. */
-export type Passwords = (user: string) => readonly PasswordHashes[];
+export interface Passwords {
+  /** Returns the valid passwords of a user, the current one first. */
+  (user: string): readonly PasswordHashes[];
+  /** The account that every login gets on the server, if the proxy accepts other users than accounts. */
+  readonly account?: string;
+}
 
 /** A client that has proved its password, and waits for the response. */
 export interface Admission {
@@ -148,5 +152,5 @@ export async function authenticate(
   if (password === undefined) throw new LoginRefused(login.user, sequence);
   const proof =
     channel.isEncrypted && identity ? certificateProof(password, scramble, identity.fingerprint) : undefined;
-  return { login, label, scramble, sequence, proof };
+  return { login: { ...login, user: passwords.account ?? user }, label, scramble, sequence, proof };
 }

@@ -253,6 +253,9 @@ function namedSecrets(app: App): string[] {
     ...inEnvironments,
     ...namedObjects({ services }, 'Secret'),
     ofDatabase,
+    ...(database?.topology === 'external' ? [] : (database?.logins ?? [])).map(
+      ({ password }) => password?.secret,
+    ),
     ...tlsSecrets(router.tls),
     issuedSecret(app),
     backup?.secret,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -72,6 +71,9 @@ const DB = {
   environment: { MARIADB_DATABASE: 'shop', MARIADB_USER: 'ann', MARIADB_PASSWORD: 'hunter2' },
 };
 const WEB = { image: 'a/web', ports: [80] };
+const BUILT = { build: '.', ports: ['3000:3000'] };
+const DOCKERFILE = { Dockerfile: 'FROM node\nCOPY . /app\n' };
+const FOR_A_MACHINE = { ...DOCKERFILE, 'server.js': '' };
 const ALONE = { instances: { min: 1, max: 1 }, strategy: 'recreate' };
 const DATABASE_ADDRESS = { template: '${DATABASE_HOST}:${DATABASE_PORT}' };
 
@@ -84,18 +86,24 @@ test('WordPress gets its port, volume, file and database account', async () => {
       port: 80,
       health: { tcp: true, start: '300s' },
       env: {
-        WORDPRESS_DB_HOST: DATABASE_ADDRESS,
-        WORDPRESS_DB_USER: { variable: 'DATABASE_USER' },
-        WORDPRESS_DB_PASSWORD: { variable: 'DATABASE_PASSWORD' },
-        WORDPRESS_DB_NAME: { variable: 'DATABASE_NAME' },
+        WORDPRESS_DB_HOST: { value: 'db' },
+        WORDPRESS_DB_USER: { value: 'exampleuser' },
+        WORDPRESS_DB_PASSWORD: secret('WORDPRESS_DB_PASSWORD'),
+        WORDPRESS_DB_NAME: { value: 'exampledb' },
       },
+      databaseVariables: 'none',
       files: { '/usr/local/etc/php/conf.d/uploads.ini': { file: './uploads.ini' } },
       volumes: { wordpress: { path: '/var/www/html' } },
       changesSchema: true,
       ...ALONE,
     },
   });
-  assert.deepEqual(at('database'), { topology: 'single', name: 'exampledb' });
+  assert.deepEqual(at('database'), {
+    topology: 'single',
+    name: 'exampledb',
+    hostNames: ['db'],
+    logins: { exampleuser: secret('DATABASE_EXAMPLEUSER_PASSWORD') },
+  });
   assert.match(said, /--default-authentication-plugin is left out/);
 });
 
@@ -109,7 +117,7 @@ test("Gitea keeps its SSH port, and a driver that has the database service's nam
   assert.deepEqual([at('services.server.port'), at('router.port')], [3000, 3000]);
   assert.deepEqual(at('services.server.ports'), { ssh: { port: 22, publish: 222 } });
   assert.deepEqual(at('services.server.env.GITEA__database__DB_TYPE'), { value: 'mysql' });
-  assert.deepEqual(at('services.server.env.GITEA__database__HOST'), DATABASE_ADDRESS);
+  assert.deepEqual(at('services.server.env.GITEA__database__HOST'), { value: 'mysql:3306' });
   assert.deepEqual(at('services.server.env.GITEA__mailer__PASSWD'), secret('GITEA__mailer__PASSWD'));
   assert.match(
     said,
@@ -169,19 +177,16 @@ test('a scheduler runs once, even with replicas or a port', async () => {
   assert.match(said, /services.tasks: has 1 instance instead of 3/);
 });
 
-test("Nextcloud's env file is overridden where it names the database, and Redis runs alone", async () => {
+test("Nextcloud's env file is passed on, and Redis runs alone", async () => {
   const { at, said } = await translate({
     'compose.yaml': sample('nextcloud'),
     'db.env': 'MYSQL_PASSWORD=hunter2\nMYSQL_DATABASE=cloud\nMYSQL_USER=cloud\nTZ=UTC\n',
   });
   assert.deepEqual(at('services.app.envFrom'), [{ file: 'db.env' }]);
   assert.deepEqual(at('services.app.env'), {
-    MYSQL_HOST: DATABASE_ADDRESS,
-    MYSQL_DATABASE: { variable: 'DATABASE_NAME' },
-    MYSQL_PASSWORD: { variable: 'DATABASE_PASSWORD' },
-    MYSQL_USER: { variable: 'DATABASE_USER' },
-    REDIS_HOST: { variable: 'HOLDFAST_REDIS_HOST' },
-    REDIS_HOST_PORT: { variable: 'HOLDFAST_REDIS_PORT' },
+    MYSQL_HOST: { value: 'db' },
+    REDIS_HOST: { value: 'redis' },
+    REDIS_HOST_PORT: { value: '6379' },
     REDIS_HOST_PASSWORD: secret('REDIS_HOST_PASSWORD'),
   });
   assert.deepEqual(at('services.redis'), {
@@ -189,6 +194,7 @@ test("Nextcloud's env file is overridden where it names the database, and Redis 
     command: 'docker-entrypoint.sh redis-server --requirepass "${REDIS_PASSWORD}"',
     runAsRoot: true,
     port: 6379,
+    hostNames: ['redis'],
     protocol: 'tcp',
     health: { command: 'redis-cli -a "${REDIS_PASSWORD}" ping', start: '300s', timeout: '30s' },
     volumes: { 'redis-data': { path: '/data' } },
@@ -198,7 +204,6 @@ test("Nextcloud's env file is overridden where it names the database, and Redis 
   });
   assert.deepEqual([at('services.cron.command'), at('services.cron.port')], ['/cron.sh', 'none']);
   assert.deepEqual(at('database.settings'), { transaction_isolation: 'READ-COMMITTED' });
-  assert.match(said, /volumes.nextcloud: is shared/);
   assert.match(said, /binlog_format: left out/);
 });
 
@@ -235,13 +240,7 @@ test('a Laravel application shares its anchors and its image with the worker', a
     ['REDIS_URL', 'DB_PORT', 'DB_CONNECTION', 'PRICE', 'APP_KEY'].map((name) =>
       at(`services.worker.env.${name}`),
     ),
-    [
-      { template: 'redis://:${REDIS_URL_PASSWORD}@${HOLDFAST_REDIS_ADDRESS}/0' },
-      { variable: 'DATABASE_PORT' },
-      { value: 'mariadb' },
-      { value: '5$' },
-      secret('APP_KEY'),
-    ],
+    [secret('REDIS_URL'), { value: '3306' }, { value: 'mariadb' }, { value: '5$' }, secret('APP_KEY')],
   );
   for (const part of [
     'services.migrate:',
@@ -275,36 +274,32 @@ test('no command is written for a script or a Dockerfile that does not exist', a
   assert.match(said, /Dockerfile does not exist/);
 });
 
-test('URLs and connection strings point at the database and at other services', async () => {
+test("for a machine, URLs and connection strings use Holdfast's variables, and Rails gets its scheme", async () => {
   const environment = {
     A: 'jdbc:mysql://db:3306/shop?ssl=false',
     B: 'mysql+pymysql://shop:hunter2@db/shop',
     C: 'shop:hunter2@tcp(db:3306)/shop?parseTime=true',
-    D: 'http://api:4000/v1',
     E: 'Server=far.example;Password=hunter2;',
     F: 'https://db.example/db:3306',
     DB_PASSWORD_FILE: '/run/secrets/db',
     DB_HOST: 'db',
   };
-  const { at } = await translate(
-    project({
-      web: { image: 'a/web', ports: [80], environment },
-      api: { image: 'a/api' },
-      db: { image: 'mariadb' },
-    }),
-  );
+  const { at } = await translate({
+    ...project({ web: { ...BUILT, environment }, db: { image: 'mariadb' } }),
+    ...FOR_A_MACHINE,
+    Gemfile: "gem 'mysql2'",
+  });
   const [account, server] = ['${DATABASE_USER}:${DATABASE_PASSWORD}', DATABASE_ADDRESS.template];
   assert.deepEqual(at('services.web.env'), {
     A: { template: `jdbc:mysql://${server}/\${DATABASE_NAME}?ssl=false` },
     B: { template: `mysql+pymysql://${account}@${server}/\${DATABASE_NAME}` },
     C: { template: `${account}@tcp(${server})/\${DATABASE_NAME}?parseTime=true` },
-    D: { template: 'http://${HOLDFAST_API_ADDRESS}/v1' },
     E: secret('E'),
     F: { value: environment.F },
     DB_PASSWORD: { variable: 'DATABASE_PASSWORD' },
     DB_HOST: { variable: 'DATABASE_HOST' },
+    DATABASE_URL: { template: `mysql2://${account}@${server}/\${DATABASE_NAME}` },
   });
-  assert.deepEqual([at('services.api.port'), at('routes')], [4000, { '/': 'web' }]);
 });
 
 test('an override file merges maps and mounts, replaces commands, and obeys its tags', async () => {
@@ -411,42 +406,28 @@ test('quoted words are split into the same words', async () => {
   );
 });
 
-test('no other database leads to the live one', async () => {
-  const { at, said } = await translate(
-    project({
-      'test-db': DB,
-      db: DB,
-      web: {
-        ...WEB,
-        environment: {
-          DB_HOST: 'db',
-          DB_NAME: 'shop',
-          DB_TEST_DATABASE: 'other',
-          TEST_URL: 'mysql://t@db/other',
-          OLD_DB_HOST: 'far.example',
-          OLD_DB_USER: 'ann',
-        },
-      },
-      blog: { ...WEB, environment: { DATABASE_URL: 'mysql://db/blog' } },
-      check: { ...WEB, environment: { DATABASE_URL: 'mysql://test-db/shop' } },
-      api: { ...WEB, environment: { DATABASE_URL: 'mysql://db/shop' } },
-    }),
-  );
+test('no other database leads to the live one, on a machine either', async () => {
+  const environment = {
+    URL: 'mysql://ann:hunter2@db/shop',
+    DB_TEST_DATABASE: 'other',
+    DB_HOST: 'db',
+    TEST_URL: 'mysql://t@db/other',
+  };
+  const { at, said } = await translate({
+    ...project({ db: DB, web: { ...BUILT, environment } }),
+    ...FOR_A_MACHINE,
+  });
   assert.deepEqual(
-    ['DB_NAME', 'DB_TEST_DATABASE', 'TEST_URL', 'OLD_DB_USER'].map((key) => at(`services.web.env.${key}`)),
-    [
-      { variable: 'DATABASE_NAME' },
-      { value: 'other' },
-      { template: `mysql://t@${DATABASE_ADDRESS.template}/other` },
-      { value: 'ann' },
-    ],
+    ['DB_TEST_DATABASE', 'TEST_URL'].map((key) => at(`services.web.env.${key}`)),
+    [{ value: 'other' }, { template: `mysql://t@${DATABASE_ADDRESS.template}/other` }],
   );
-  assert.deepEqual(
-    ['blog', 'check', 'api.changesSchema', 'test-db.env.MARIADB_USER'].map((key) => at(`services.${key}`)),
-    [undefined, undefined, true, { value: 'ann' }],
-  );
-  assert.match(said, /TEST_URL: still names the database other/);
-  assert.match(said, /services.web: .*must also read DATABASE_USER, DATABASE_PASSWORD/);
+  assert.match(said, /services.web: names the database other/);
+});
+
+test('a service keeps its own DATABASE_URL, whatever it leads to', async () => {
+  const url = 'postgres://other.example/blog';
+  const { at } = await translate(project({ db: DB, blog: { ...WEB, environment: { DATABASE_URL: url } } }));
+  assert.deepEqual(at('services.blog.env'), { DATABASE_URL: { value: url } });
 });
 
 test("Holdfast's variables do not replace those of another server in an env file", async () => {
@@ -456,57 +437,39 @@ test("Holdfast's variables do not replace those of another server in an env file
   });
   assert.deepEqual(
     [at('services.web.env'), at('services.web.databaseVariables')],
-    [{ DATABASE_HOST: secret('DATABASE_HOST') }, 'url'],
+    [{ DATABASE_HOST: secret('DATABASE_HOST') }, 'none'],
   );
 });
 
-test('an account that relied on a default is completed, and one that needs root is reported', async () => {
-  const { at, said } = await translate(
-    project({
-      a: { ...WEB, environment: ['DB_HOST=db', 'DB_PASSWORD=hunter2'] },
-      b: { ...WEB, environment: ['DB_HOST=db', 'DB_ROOT_PASSWORD=hunter2'] },
-      db: DB,
-    }),
-  );
-  assert.deepEqual(at('services.a.env.DB_USER'), { variable: 'DATABASE_USER' });
-  assert.match(said, /b.environment.DB_ROOT_PASSWORD: .*no service can log in as root/);
+test('a login that is partly in the code is not rewritten, although the project could run on a machine', async () => {
+  const web = { ...BUILT, environment: ['DB_HOST=db', 'DB_PASSWORD=hunter2'] };
+  const { at } = await translate({ ...project({ web, db: DB }), ...FOR_A_MACHINE });
+  assert.deepEqual(at('services.web.env'), { DB_HOST: { value: 'db' }, DB_PASSWORD: secret('DB_PASSWORD') });
 });
 
-test('host names are rewritten in commands, connection strings and mounted files', async () => {
+test('commands and mounted files keep their host names, and each HTTP port stays published', async () => {
   const { at, said } = await translate({
     ...project({
       proxy: { image: 'nginx', ports: ['80:80'], volumes: ['./conf:/etc/nginx/conf.d'] },
-      app: {
+      my_app: {
         image: 'a/app',
-        command: 'wait-for sql:3306 -- app --user=www',
-        environment: {
-          A: 'Server=db;Port=3306;Database=shop;User Id=ann;Password=hunter2',
-          MAIL_HOST: 'mail',
-        },
+        command: 'wait-for sql:3307 -- app',
+        environment: { MAIL_HOST: 'mail', 'Mail:Password': 'hunter2' },
       },
-      dump: { image: 'mariadb', entrypoint: 'mysqldump -hdb -u ann -phunter2 shop' },
+      admin: { image: 'adminer', ports: ['8081:8080'] },
       mail: { image: 'a/mail', profiles: ['dev'] },
-      db: { ...DB, container_name: 'sql' },
+      db: { ...DB, container_name: 'sql', command: '--port=3307' },
     }),
-    'conf/a.conf': 'upstream app { server app:4000; }\nroot /app;\nproxy_pass http://app;\n',
+    'conf/a.conf': 'proxy_pass http://my_app:4000;\n',
   });
-  assert.deepEqual(at('services.proxy.files'), {
-    '/etc/nginx/conf.d/a.conf': {
-      value: 'upstream app { server shop-app:4000; }\nroot /app;\nproxy_pass http://app;\n',
-    },
-  });
+  assert.deepEqual(at('services.proxy.files'), { '/etc/nginx/conf.d/a.conf': { file: 'conf/a.conf' } });
   assert.deepEqual(
-    ['port', 'protocol', 'args', 'env.A.template'].map((key) => at(`services.app.${key}`)),
-    [
-      4000,
-      'tcp',
-      ['wait-for', 'shop-database:3306', '--', 'app', '--user=www'],
-      'Server=${DATABASE_HOST};Port=${DATABASE_PORT};Database=${DATABASE_NAME};User Id=${DATABASE_USER};Password=${DATABASE_PASSWORD}',
-    ],
+    ['port', 'hostNames', 'args', 'env.Mail:Password'].map((key) => at(`services.my-app.${key}`)),
+    [4000, ['my_app'], ['wait-for', 'sql:3307', '--', 'app'], secret('Mail-58-Password')],
   );
-  assert.equal(
-    at('services.dump.command'),
-    'mysqldump -h"${DATABASE_HOST}" -u "${DATABASE_USER}" -p"${DATABASE_PASSWORD}" shop',
+  assert.deepEqual(
+    [at('database.hostNames'), at('database.hostPort'), at('services.admin.publish')],
+    [['db', 'sql'], 3307, 8081],
   );
   assert.match(said, /MAIL_HOST: the host mail no longer exists/);
 });
@@ -524,7 +487,7 @@ test('containers that run once become the migration in their order, unless they 
     }),
   );
   assert.deepEqual(at('migrations'), {
-    run: 'DB_HOST="${DATABASE_HOST}" app migrate && app update',
+    run: 'DB_HOST=db app migrate && app update',
     service: 'web',
   });
   assert.deepEqual(Object.keys(at('services') as object), ['web', 'mailer']);
@@ -556,7 +519,7 @@ test('a service gets what its image and its Dockerfile declare', async () => {
       7,
       81,
       { 'web-files': { path: '/files' } },
-      { DB_HOST: { variable: 'DATABASE_HOST' } },
+      undefined,
       { command: 'check', start: '300s', timeout: '7s' },
     ],
   );
@@ -569,7 +532,7 @@ test("the server's options come from its option files and its command", async ()
       web: WEB,
       db: {
         ...DB,
-        command: '--max-connections 50 --skip-innodb-strict-mode --innodb-buffer-pool-size=1G',
+        command: '--max-connections 50 --skip-innodb-strict-mode --innodb-buffer-pool-size=1GB',
         volumes: ['./my.cnf:/etc/mysql/my.cnf'],
       },
     }),
@@ -667,27 +630,51 @@ test('whatever the Compose file says, the result is valid', async () => {
   );
 });
 
-const BUILT = { build: '.', ports: ['3000:3000'] };
-const DOCKERFILE = { Dockerfile: 'FROM node\nCOPY . /app\n' };
-
-test('an application that has the database only in its code is told what it must read', async () => {
-  const db = { image: 'mariadb' };
-  const { said, at } = await translate(project({ web: WEB, admin: { image: 'adminer' }, db }));
-  assert.match(said, /web: .*read DATABASE_HOST, DATABASE_USER, DATABASE_PASSWORD, DATABASE_NAME/);
-  assert.equal(at('services.web.changesSchema'), true);
-  const beside = await translate(project({ web: WEB, api: { ...WEB, depends_on: ['db'] }, db }));
-  assert.equal(beside.at('services.web.changesSchema'), undefined);
+test('an application that has the database only in its code keeps each of its logins', async () => {
+  const { at, secrets } = await translate({
+    ...project({
+      web: WEB,
+      db: {
+        image: 'mysql',
+        environment: { MYSQL_ALLOW_EMPTY_PASSWORD: 'yes', TZ: 'Europe/Rome' },
+        volumes: ['./a.sql:/docker-entrypoint-initdb.d/a.sql'],
+      },
+    }),
+    'a.sql':
+      "CREATE DATABASE IF NOT EXISTS `orders`;\nCREATE USER 'bob'@'%' IDENTIFIED WITH mysql_native_password BY 'hunter2';",
+  });
+  assert.deepEqual(
+    ['name', 'logins', 'settings'].map((key) => at(`database.${key}`)),
+    ['orders', { root: {}, bob: secret('DATABASE_BOB_PASSWORD') }, { time_zone: 'Europe/Rome' }],
+  );
+  assert.deepEqual(
+    [secrets.get('DATABASE_BOB_PASSWORD'), at('services.web.changesSchema')],
+    ['hunter2', true],
+  );
 });
 
-test('variables override the hosts and the account in a .env beside the code', async () => {
+test('a file of another name is read if it is the only one or .env names it, and offered otherwise', async () => {
+  const [live, dev] = [stringify({ services: { live: WEB } }), stringify({ services: { dev: WEB } })];
+  const both = { 'compose.live.yaml': live, 'docker-compose.dev.yml': dev };
+  for (const files of [{ 'compose.live.yaml': live }, { ...both, '.env': 'COMPOSE_FILE=compose.live.yaml' }])
+    assert.deepEqual((await translate(files)).at('routes'), { '/': 'live' });
+  await assert.rejects(
+    translate(both),
+    /COMPOSE_FILE=compose.live.yaml\n.*COMPOSE_FILE=docker-compose.dev.yml/,
+  );
+});
+
+test('for a machine, variables override the address and the account in a .env beside the code', async () => {
   const { at } = await translate({
     ...project({ web: BUILT, db: DB }),
-    ...DOCKERFILE,
-    '.env': 'DB_HOST=DB.\nDB=shop\nDB_USER=ann\nDB_PASSWORD=hunter2\nMAIL_KEY=hunter2\nCOPY=${MAIL_KEY}\n',
+    ...FOR_A_MACHINE,
+    '.env':
+      'DB_HOST=DB.\nDB_PORT=3306\nDB=shop\nDB_USER=ann\nDB_PASSWORD=hunter2\nMAIL_KEY=hunter2\nCOPY=${MAIL_KEY}\n',
   });
   assert.deepEqual(at('services.web.envFrom'), [{ file: '.env' }]);
   assert.deepEqual(at('services.web.env'), {
     DB_HOST: { variable: 'DATABASE_HOST' },
+    DB_PORT: { variable: 'DATABASE_PORT' },
     DB: { variable: 'DATABASE_NAME' },
     COPY: secret('COPY'),
     DB_USER: { variable: 'DATABASE_USER' },
@@ -704,22 +691,18 @@ test('a development setup keeps its packages, and learns what its image lacks', 
   assert.match(said, /APP_URL: server:3000 is a port that Compose published/);
 });
 
-test("one import loads all of the database's SQL files in the image's order, or none if one is damaged", async () => {
+test("the database's SQL files are imported in the image's order", async () => {
   const volumes = [
     './a.sql.gz:/docker-entrypoint-initdb.d/2.sql.gz',
     './b.sql:/docker-entrypoint-initdb.d/1.sql',
     './b.sql:/docker-entrypoint-initdb.d/3.sql.off',
   ];
-  const files = { 'a.sql.gz': gzipSync('DO 2;'), 'b.sql': 'DO 1 -- no semicolon' };
-  const { said } = await translate({ ...project({ web: WEB, db: { ...DB, volumes } }), ...files });
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-compose-'));
-  const script = `TMPDIR=.; export TMPDIR; holdfast() { cat "$3"; }; ${/to load them: (.*)/.exec(said)?.[1]}`;
-  const imported = (): string =>
-    spawnSync('sh', ['-c', script], { cwd: folder.path, encoding: 'utf8' }).stdout;
-  for (const [name, bytes] of Object.entries(files)) await writeFile(join(folder.path, name), bytes);
-  assert.equal(imported(), 'DO 1 -- no semicolon\n;\nDO 2;\n;\n');
-  await writeFile(join(folder.path, 'a.sql.gz'), files['a.sql.gz'].subarray(0, -4));
-  assert.equal(imported(), '');
+  const { at } = await translate({
+    ...project({ web: WEB, db: { ...DB, volumes } }),
+    'a.sql.gz': gzipSync('DO 2;'),
+    'b.sql': 'DO 1',
+  });
+  assert.deepEqual(at('database.initialData'), ['./b.sql', './a.sql.gz']);
 });
 
 test('only a folder with files is recommended for an import', async () => {
@@ -743,13 +726,4 @@ test("another database's seed or migration is never recommended for the live one
     assert.match(said, /task: left out, because it runs once and uses another database$/m);
     assert.equal(at('migrations'), undefined);
   }
-});
-
-test("a URL's host is found in any letter case", async () => {
-  const environment = { API: 'http://Api:80/v1', CODE: 'host = API //Api' };
-  const { at } = await translate(project({ web: { ...WEB, environment }, api: WEB }));
-  assert.deepEqual(at('services.web.env'), {
-    API: { template: 'http://${HOLDFAST_API_ADDRESS}/v1' },
-    CODE: { value: 'host = API //Api' },
-  });
 });

@@ -10,6 +10,11 @@ interface Use {
   readonly source: { secret: string; key: string };
 }
 
+/** A variable's name may have characters that a Secret's key may not. */
+function keyOf(name: string): string {
+  return name.replaceAll(/[^\w.-]/g, (character) => `-${character.codePointAt(0)}-`);
+}
+
 export class ComposeSecrets {
   readonly #uses: Use[] = [];
   readonly #secret: string;
@@ -20,11 +25,11 @@ export class ComposeSecrets {
 
   /** Returns the source for the file. Services share a key while they agree on its value, so a later call may rename it. */
   add(service: string, name: string, value: string | undefined): Use['source'] {
-    const source = { secret: this.#secret, key: name };
+    const source = { secret: this.#secret, key: keyOf(name) };
     this.#uses.push({ service, name, value, source });
     const namesakes = this.#uses.filter((use) => use.name === name);
     if (namesakes.some((use) => use.value !== value))
-      for (const use of namesakes) use.source.key = `${use.service}.${name}`;
+      for (const use of namesakes) use.source.key = `${use.service}.${keyOf(name)}`;
     return source;
   }
 

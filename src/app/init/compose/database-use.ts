@@ -69,10 +69,17 @@ export function databasesOf(peer: Peer, database: Peer): string[] {
 /** Holdfast has one database: the one that the server creates, or else the first that a service names, if possible not for tests. */
 export function liveDatabase(peers: readonly Peer[], database: Peer): string | undefined {
   const used = peers.flatMap((peer) => databasesOf(peer, database));
+  const ofScripts = database.files.flatMap(
+    ({ text = '' }) =>
+      /^\s*(?:USE|CREATE\s+(?:DATABASE|SCHEMA)(?:\s+\/\*.*?\*\/|\s+IF\s+NOT\s+EXISTS)?)\s+`?([\w-]+)/im.exec(
+        text,
+      )?.[1] ?? [],
+  );
   const created = ['MARIADB_DATABASE', 'MYSQL_DATABASE', 'MARIADB_DATABASE_FILE', 'MYSQL_DATABASE_FILE'];
   return [
     ...created.map((name) => database.variables[name]),
-    ...used.filter((name) => !/test/i.test(name)),
+    ...[...used, ...ofScripts].filter((name) => !/test/i.test(name)),
     ...used,
+    ...ofScripts,
   ].find(Boolean);
 }

@@ -50,7 +50,8 @@ export async function inspectCompose(
     const stats = await stat(resolve(folder, path)).catch(() => undefined);
     return stats?.isFile() === true ? readText(resolve(folder, path)) : undefined;
   };
-  const project = await loadProject({ folder, shell, read });
+  const others = files.filter((name) => /(^|[._-])compose(\b|_).*\.ya?ml$/.test(name)).toSorted();
+  const project = await loadProject({ folder, shell, read, others });
   if (project === undefined) return undefined;
   const services = Object.values(project.compose.services ?? {}).filter((service) =>
     isActive(service, project),
@@ -70,9 +71,7 @@ export async function inspectCompose(
     .filter((image) => !hasPlaceholder(image));
   return {
     ...project,
-    unread: files.filter(
-      (name) => /^(docker-)?compose\b.*\.ya?ml$/.test(name) && !project.names.includes(name),
-    ),
+    unread: others.filter((name) => !project.names.includes(name)),
     paths: new Map([...paths, ...(await mapOf(inFolders, inspect))]),
     envFiles: await mapOf([...envFiles, ...services.flatMap((service) => dotenvOf(service) ?? [])], (path) =>
       readEnvFile(resolve(folder, path), 'env_file').catch(() => undefined),

@@ -121,9 +121,7 @@ function usesOtherDatabase({ peer, database, databaseName, peers }: ServiceConte
 function lineOf(task: ServiceContext, host: ServiceContext): string {
   const { variables, source, image } = task.peer;
   const assignments = Object.entries(variables)
-    .filter(
-      ([name, value]) => /^\w+$/.test(name) && name !== 'DATABASE_URL' && host.peer.variables[name] !== value,
-    )
+    .filter(([name, value]) => /^\w+$/.test(name) && host.peer.variables[name] !== value)
     .map(
       ([name, value]) =>
         `${name}=${shellLine([withoutSecrets(name, pointedValue(name, value, task), task)], host)} `,

@@ -33,7 +33,7 @@ export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
     if (extended !== undefined)
       note(
         `services.${composeName}`,
-        'gets the .env of its build as variables, with new hosts and accounts; its code must prefer variables to that file',
+        'gets the .env of its build as variables, because that file stays out of the image; its code must also read variables',
       );
     const { source, variables: own } = extended ?? given;
     const defaults = Object.entries(image.variables).filter(

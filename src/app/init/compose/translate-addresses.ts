@@ -1,6 +1,9 @@
-/** Rewrites what points at another container, so that it uses the variables that Holdfast sets. Pure. */
+/**
+ * On a cluster the old names and logins work, so nothing is rewritten for it. A machine has no such names, so in a project that can run
+ * there, the variables that point at another container use Holdfast's. Pure.
+ */
 import { credentialPart, DATABASE_NAME, databasesIn, hostsBeside, pointsAt } from './database-use.ts';
-import { placeholder } from './project/placeholder.ts';
+import { placeholder, placeholdersIn } from './project/placeholder.ts';
 import { HOST_WORD, isOneOf, referencesIn, replaceReferences } from './references.ts';
 import type { Peer, ServiceContext } from './translation.ts';
 
@@ -19,7 +22,7 @@ export function pointedValue(name: string, value: string, context: ServiceContex
 }
 
 /** The name of a service's or the database's Kubernetes Service. */
-export function clusterHost({ isDatabase, name }: Peer, { app }: ServiceContext): string {
+function clusterHost({ isDatabase, name }: Peer, { app }: ServiceContext): string {
   return `${app}-${isDatabase ? 'database' : name}`;
 }
 
@@ -32,7 +35,6 @@ function addressOf(
   context: ServiceContext,
   called?: number,
 ): Record<'host' | 'port' | 'address', string> {
-  context.reached.add(peer);
   const name = clusterHost(peer, context);
   if (peer.isDatabase) {
     const [host, port] = [ofDatabase('HOST', name), ofDatabase('PORT', '3306')];
@@ -53,34 +55,22 @@ function addressOf(
   };
 }
 
-function reachable({ peers, peer: self }: ServiceContext): Peer[] {
-  return peers.filter((peer) => peer !== self && peer.ports.length > 0);
+function reachable({ rewritten, peer: self }: ServiceContext): Peer[] {
+  return rewritten.filter((peer) => peer !== self && peer.ports.length > 0);
 }
 
 /** The name must say that it is a host, because `CACHE_DRIVER: redis` does not point at a service called redis. */
 function bareHost(name: string, value: string, context: ServiceContext): string | undefined {
   const peer = reachable(context).find(({ hosts }) => isOneOf(hosts, value));
-  const note = (message: string): void => context.note(`environment.${name}`, message);
   if (peer === undefined) {
     if (HOST_WORD.test(name)) noteUnreachable(`//${value}`, `environment.${name}`, context);
     return undefined;
   }
-  if (!HOST_WORD.test(name)) {
-    if (
-      !/DRIVER|TYPE|CONNECTION|STORE|CLIENT|ENGINE|ADAPTER|BACKEND|DIALECT|VENDOR|NAME|USER|PASS|DATABASE$/i.test(
-        name,
-      )
-    )
-      note(`kept as text; if it is a host name, that is now ${clusterHost(peer, context)}`);
-    return undefined;
-  }
-  const { host, port, address } = addressOf(peer, context);
-  const { variables, image } = context.peer;
-  if (TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && image.name.includes('nextcloud'))) return address;
-  const prefix = name.replace(HOST_WORD, '');
-  if (!Object.keys(variables).some((other) => other.startsWith(prefix) && /PORT(_NUMBER)?$/i.test(other)))
-    note(`has no port; on a machine, also pass ${port}`);
-  return host;
+  if (!HOST_WORD.test(name)) return undefined;
+  const { host, address } = addressOf(peer, context);
+  const takesPort =
+    TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && context.peer.image.name.includes('nextcloud'));
+  return takesPort ? address : host;
 }
 
 function barePort(name: string, value: string, context: ServiceContext): string | undefined {
@@ -93,20 +83,15 @@ function barePort(name: string, value: string, context: ServiceContext): string 
 }
 
 function credential(name: string, value: string, context: ServiceContext): string | undefined {
-  const part = context.database && credentialPart(name, value, context.peer, context.database);
+  const database = context.rewritten.find(({ isDatabase }) => isDatabase);
+  const part = database && credentialPart(name, value, context.peer, database);
   if (part === undefined) return undefined;
-  return part === 'NAME' && !isLive([value], `environment.${name}`, context) ? value : ofDatabase(part);
+  return part === 'NAME' && !isLive([value], context) ? value : ofDatabase(part);
 }
 
-/** Notes any other database, which must never lead to the live one. */
-function isLive(names: readonly string[], path: string, { databaseName, note }: ServiceContext): boolean {
-  const other = names.find((name) => name !== databaseName);
-  if (other !== undefined && other !== '')
-    note(
-      path,
-      `still names the database ${other}, which Holdfast does not create; it needs a server or an application of its own`,
-    );
-  return other === undefined;
+/** Any other database must never lead to the live one. */
+function isLive(names: readonly string[], { databaseName }: ServiceContext): boolean {
+  return names.every((name) => name === databaseName);
 }
 
 function isPublished(port: number, { peers }: ServiceContext): boolean {
@@ -114,7 +99,7 @@ function isPublished(port: number, { peers }: ServiceContext): boolean {
 }
 
 /** A name with a dot may also be a public one, which keeps working. */
-function noteUnreachable(text: string, path: string, context: ServiceContext): void {
+export function noteUnreachable(text: string, path: string, context: ServiceContext): void {
   for (const [, host = '', port] of text.matchAll(/\bhttps?:\/\/([\w.-]+):(\d+)(?![^/\s]*@)/g))
     if (
       path.startsWith('environment.') &&
@@ -125,18 +110,14 @@ function noteUnreachable(text: string, path: string, context: ServiceContext): v
         path,
         `${host}:${port} is a port that Compose published; on a cluster, use the application's URL`,
       );
-  const working = reachable(context).flatMap(({ hosts }) => hosts);
+  const working = context.peers.filter(({ ports }) => ports.length > 0).flatMap(({ hosts }) => hosts);
   const lost = context.allHosts.filter((host) => !working.includes(host) && !host.includes('.'));
-  for (const { host } of referencesIn(text, lost)) {
-    const advice = context.peer.hosts.includes(host)
-      ? `use localhost or ${clusterHost(context.peer, context)}`
-      : 'that service is left out or has no `port`';
-    context.note(path, `the host ${host} no longer exists; ${advice}`);
-  }
+  for (const { host } of referencesIn(text, lost))
+    context.note(path, `the host ${host} no longer exists; that service is left out or has no \`port\``);
 }
 
 /** Rewrites only hosts and ports. */
-export function withHosts(text: string, path: string, context: ServiceContext): string {
+function withHosts(text: string, path: string, context: ServiceContext): string {
   noteUnreachable(text, path, context);
   return reachable(context).reduce(
     (before, peer) =>
@@ -151,32 +132,37 @@ export function withHosts(text: string, path: string, context: ServiceContext): 
 
 /** One URL or connection string. Some of the latter's keys have a space in them. */
 const CONNECTION = /(?:; +| += +|(?<=user|data|initial) |[^\s"'])+/gi;
-const CLIENT_COMMAND = /\b(?:mysql|mariadb)(?:-?(?:admin|dump|check))?\s[^;&|\n]*/g;
 
 /** Also rewrites the account and the name in each connection to the database. */
-export function withAddresses(text: string, path: string, context: ServiceContext): string {
-  const { database } = context;
+function withAddresses(text: string, path: string, context: ServiceContext): string {
+  const database = context.rewritten.find(({ isDatabase }) => isDatabase);
   if (database === undefined) return withHosts(text, path, context);
-  const isOurs = (part: string): boolean =>
-    pointsAt(part, database) && isLive(databasesIn(part), path, context);
+  const isOurs = (part: string): boolean => pointsAt(part, database) && isLive(databasesIn(part), context);
   const [user, password] = [ofDatabase('USER'), ofDatabase('PASSWORD')];
-  const rewritten = text
-    .replace(CLIENT_COMMAND, (command) =>
-      isOurs(command)
-        ? command
-            .replace(/(\s(?:-u\s*|--user[=\s]))("[^"]*"|'[^']*'|[^\s"']+)/, `$1${user}`)
-            .replace(/(\s(?:-p|--password=))("[^"]*"|'[^']*'|[^\s"']+)/, `$1${password}`)
-        : command,
-    )
-    .replace(CONNECTION, (connection) =>
-      isOurs(connection)
-        ? connection
-            .replace(/(?<=\/\/)[^/]*@|[^/=]*@(?=tcp\()/, `${user}:${password}@`)
-            .replace(DATABASE_NAME, `$1${ofDatabase('NAME')}`)
-            .replace(/\b((?:user ?(?:id|name)?|uid) *= *)[^;&]*/i, `$1${user}`)
-            .replace(/\b((?:password|pwd) *= *)[^;&]*/i, `$1${password}`)
-            .replace(/\b(port *= *)\d+/i, `$1${ofDatabase('PORT', '3306')}`)
-        : connection,
-    );
+  const rewritten = text.replace(CONNECTION, (connection) =>
+    isOurs(connection)
+      ? connection
+          .replace(/(?<=\/\/)[^/]*@|[^/=]*@(?=tcp\()/, `${user}:${password}@`)
+          .replace(DATABASE_NAME, `$1${ofDatabase('NAME')}`)
+          .replace(/\b((?:user ?(?:id|name)?|uid) *= *)[^;&]*/i, `$1${user}`)
+          .replace(/\b((?:password|pwd) *= *)[^;&]*/i, `$1${password}`)
+          .replace(/\b(port *= *)\d+/i, `$1${ofDatabase('PORT', '3306')}`)
+      : connection,
+  );
   return withHosts(rewritten, path, context);
+}
+
+/**
+ * Returns the containers whose addresses are rewritten in a service's variables. A login that is partly in the code must stay whole, so
+ * the database is among them only if the variables have all of its address and account.
+ */
+export function rewrittenPeers(context: ServiceContext): readonly Peer[] {
+  const trial = { ...context, rewritten: context.peers, note: () => undefined };
+  const used = Object.entries(context.peer.variables).flatMap(([name, value]) =>
+    placeholdersIn(pointedValue(name, value, trial)),
+  );
+  const isWhole = ['HOST', 'PORT', 'USER', 'PASSWORD'].every((part) =>
+    used.some(({ name }) => name === `DATABASE_${part}`),
+  );
+  return context.peers.filter(({ isDatabase }) => isWhole || !isDatabase);
 }

@@ -1,19 +1,21 @@
 /** Translates a Compose project into the data of `holdfast.yaml`. Pure. */
 import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
-import { entriesOf, keysOf, valueAt } from '../../../base/raw-value.ts';
+import { entriesOf } from '../../../base/raw-value.ts';
 import { unlessEmpty } from '../../to-service.ts';
+import { databaseUrlFor } from '../database-url.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';
 import { freeName, FRONT_NAMES, recognise, toLabel, type AppGuess } from '../recognise.ts';
 import { RUNS_ONCE } from '../schedulers.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
-import { hasPlaceholder, revealed } from './project/placeholder.ts';
+import { hasPlaceholder } from './project/placeholder.ts';
 import { ComposeSecrets } from './compose-secrets.ts';
-import { databasesIn, liveDatabase, pointsAt } from './database-use.ts';
+import { liveDatabase } from './database-use.ts';
 import { isTool } from './known-images.ts';
 import { runsOnce, translateOneShots } from './one-shots.ts';
 import { findPeers, hostsOf } from './peers.ts';
+import { rewrittenPeers } from './translate-addresses.ts';
 import { buildCommand, buildOf, imageOf, runOf } from './translate-build.ts';
 import { translateDatabase } from './translate-database.ts';
 import { translateService } from './translate-service.ts';
@@ -34,16 +36,12 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const found = findPeers(facts, note);
   const database = found.find(({ isDatabase }) => isDatabase);
   const databaseName = database && liveDatabase(found, database);
-  const kept = found.filter((peer) => {
-    if (database === undefined || !hasOtherUrl(peer, database, databaseName)) return true;
-    within(peer, note)(
-      '',
-      'left out, because its DATABASE_URL names another database, and Holdfast would point it at `database`; rename the variable, or give the service an application of its own',
-    );
-    return false;
-  });
-  const tasks = kept.filter((peer) => runsOnce(peer, found));
-  const peers = withStableAddresses(kept.filter((peer) => !tasks.includes(peer)));
+  const tasks = found.filter((peer) => runsOnce(peer, found));
+  const peers = found.filter((peer) => !tasks.includes(peer));
+  const front = frontOf(peers);
+  const fitsMachine = peers.every(
+    (peer) => peer.isDatabase || runOf(peer, peer === front, folder) !== undefined,
+  );
   const all = Object.entries(facts.compose.services ?? {});
   const allHosts = all.flatMap(([name, source]) => hostsOf(name, source, all));
   const secrets = new ComposeSecrets(guess.name);
@@ -57,19 +55,20 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
     secrets,
     volumeName: volumeNamer(),
   };
-  const contextOf = (peer: Peer): ServiceContext => ({
-    ...shared,
-    peer,
-    note: within(peer, note),
-    env: {},
-    reached: new Set(),
-    provided: new Set(),
-  });
+  const contextOf = (peer: Peer): ServiceContext => {
+    const context = {
+      ...shared,
+      peer,
+      note: within(peer, note),
+      env: {},
+      rewritten: [],
+      provided: new Set<string>(),
+    };
+    return fitsMachine && !peer.isDatabase ? { ...context, rewritten: rewrittenPeers(context) } : context;
+  };
   const contexts = peers.filter(({ isDatabase }) => !isDatabase).map(contextOf);
   const migrations = translateOneShots(tasks.map(contextOf), contexts);
-  const front = frontOf(peers);
   const { services, builds } = translateServices(contexts, front, folder);
-  noteSharedVolumes(services, note);
   const file = {
     name: guess.name,
     services,
@@ -77,29 +76,12 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
     ...defined({ database: database && translateDatabase(contextOf(database)), migrations }),
   };
   return {
-    file: needsFolderServices(found, guess) ? withFolderServices(file, guess) : file,
+    file: needsFolderServices(found, guess)
+      ? withFolderServices(file, guess, database && databaseUrlFor(folder))
+      : file,
     builds,
     secrets,
   };
-}
-
-/** An env file that also serves programs on the host reaches the same server as localhost. */
-function hasOtherUrl({ variables, isServer }: Peer, database: Peer, name: string | undefined): boolean {
-  const url = variables['DATABASE_URL'] ?? '';
-  if (isServer || revealed(url) === '') return false;
-  const local = /^(mysql|mariadb)/.test(url) ? ['localhost', '127.0.0.1'] : [];
-  return (
-    !pointsAt(url, { ...database, hosts: [...database.hosts, ...local] }) ||
-    databasesIn(url).some((other) => other !== name)
-  );
-}
-
-/** A proxy such as nginx resolves its upstreams only once, and only a TCP service keeps its address across releases. */
-function withStableAddresses(peers: readonly Peer[]): Peer[] {
-  const proxies = peers.filter(({ image }) => /nginx|openresty|httpd|haproxy|varnish/.test(image.name));
-  const isUpstream = (peer: Peer): boolean =>
-    proxies.some((proxy) => proxy !== peer && proxy.files.some(({ text = '' }) => pointsAt(text, peer)));
-  return peers.map((peer) => (peer.isHttp && isUpstream(peer) ? { ...peer, isHttp: false } : peer));
 }
 
 function translateServices(
@@ -115,11 +97,11 @@ function translateServices(
     const build = buildOf(context);
     const commands = peer.source.build === undefined ? [] : buildCommand(image, peer.source.build, context);
     if (build === undefined) for (const command of commands) builds.add(command);
-    notePublished(context, peer === front);
     services[peer.name] = {
       ...imageKeys(image, build, peer),
       ...defined({ run: runOf(peer, peer === front, folder) }),
       ...translateService(context, folder),
+      ...defined({ publish: publishedPort(context, peer === front) }),
     };
   }
   return { services, builds: [...builds] };
@@ -130,19 +112,15 @@ function imageKeys(image: string, build: Keys | undefined, { source }: Peer): Ke
   return defined({ image: build === undefined || source.image !== undefined ? image : undefined, build });
 }
 
-function noteSharedVolumes(services: Keys, note: Note): void {
-  const names = Object.values(services).flatMap((service) => keysOf(valueAt(service, 'volumes')));
-  for (const name of names.filter((one, index) => names.indexOf(one) !== index))
-    note(`volumes.${name}`, 'is shared, so a cluster needs a `storageClass` with ReadWriteMany');
-}
-
-function notePublished({ peer, note }: ServiceContext, isFront: boolean): void {
-  const { port, published } = peer.ports[0] ?? {};
-  if (published === undefined) return;
-  if (!isFront)
-    note('ports', `${port} is open only to other services${peer.isHttp ? '; add a route for users' : ''}`);
+/** The router takes the front's port. Other HTTP ports stay open, but a cache or a queue is usually published only for developers. */
+function publishedPort({ peer, note }: ServiceContext, isFront: boolean): number | undefined {
+  const { port, published, isLocal } = peer.ports[0] ?? {};
+  if (published === undefined) return undefined;
+  if (!isFront && peer.isHttp && isLocal !== true) return published;
+  if (!isFront) note('ports', `${port} is open only to other services; \`publish\` opens it to users`);
   else if (published < FIRST_UNPRIVILEGED_PORT)
     note('ports', `users connect to the router, and not to port ${published}; see \`router\``);
+  return undefined;
 }
 
 /** Many projects use Compose only for the database and a cache, and run their own code from the folder. */
@@ -196,7 +174,8 @@ function volumeNamer(): (source: string) => string {
   };
 }
 
-function withFolderServices(file: Keys, guess: AppGuess): Keys {
+/** @param template the form of `DATABASE_URL` that they need */
+function withFolderServices(file: Keys, guess: AppGuess, template: string | undefined): Keys {
   const services: Keys = Object.fromEntries(entriesOf(file['services']));
   const routes: Keys = {};
   for (const [
@@ -207,11 +186,16 @@ function withFolderServices(file: Keys, guess: AppGuess): Keys {
     services[free] = {
       run,
       ...(isWorker === true ? { port: 'none' } : defined({ health: ready && { ready } })),
+      ...defined({ env: template && { DATABASE_URL: { template } } }),
       ...(isAlone ? structuredClone(RUNS_ONCE) : {}),
     };
     if (isWorker !== true) routes[index === 0 ? '/' : `/${free}`] = free;
   }
   const migrations = unlessEmpty(defined({ path: guess.migrations, run: guess.migrate }));
-  const { name, database } = file;
+  // Code that ran beside the containers has never used their names.
+  const kept = entriesOf(file['database']).filter(
+    ([key]) => !['hostNames', 'hostPort', 'logins'].includes(key),
+  );
+  const [name, database] = [file['name'], unlessEmpty(Object.fromEntries(kept))];
   return { name, services, routes, ...(database === undefined ? {} : defined({ database, migrations })) };
 }

@@ -1,11 +1,11 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
-import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { settingNumber } from '../../database-settings.ts';
 import { unlessEmpty } from '../../to-service.ts';
+import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
-import { shellWord } from '../../../base/shell-command.ts';
 import { namesLike } from '../../validation/refused-settings.ts';
+import { translateLogins } from './translate-logins.ts';
 import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
 
 /** Holdfast has its own accounts, health checks and process for the server. */
@@ -20,7 +20,8 @@ const REPLACED_KEYS: readonly string[] = [
   'configs',
   'networks',
 ];
-const ACCOUNT_VARIABLE = /^(MYSQL|MARIADB)_(DATABASE|USER|\w*PASSWORD\w*|ROOT_HOST|AUTO_UPGRADE)(_FILE)?$/;
+const ACCOUNT_VARIABLE =
+  /^(MYSQL|MARIADB)_(DATABASE|USER|\w*PASSWORD\w*|ROOT_HOST|AUTO_UPGRADE|TCP_PORT)(_FILE)?$|^TZ$/;
 
 /** Options that only MySQL has, or that are not system variables. */
 const NOT_SETTINGS =
@@ -33,15 +34,22 @@ const SWITCHES = namesLike(
   'innodb_* log_* *_log local_infile explicit_defaults_for_timestamp performance_schema',
 );
 
+/** Options that set a variable of another name. */
+const OTHER_NAMES: ReadonlyMap<string, string> = new Map([['default_time_zone', 'time_zone']]);
+
 type Option = readonly [name: string, value: string | undefined];
 
-export function translateDatabase({ peer, databaseName: name = '', note }: ServiceContext): Keys {
-  note(
-    '',
-    'became `database`, an empty MariaDB with generated accounts; load a dump with `holdfast database import`',
-  );
+export function translateDatabase(context: ServiceContext): Keys {
+  const { peer, databaseName: name = '', note } = context;
+  note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(peer, note);
-  const { innodb_buffer_pool_size: pool, ...settings } = Object.fromEntries([
+  const { TZ: zone, MYSQL_TCP_PORT: tcpPort } = peer.variables;
+  const {
+    innodb_buffer_pool_size: pool,
+    port = tcpPort,
+    ...settings
+  } = Object.fromEntries([
+    ...(zone === undefined || hasPlaceholder(zone) ? [] : [['time_zone', zone] as const]),
     ...peer.files
       .filter(isOptionFile)
       .flatMap(({ key, text = '' }) => toSettings(fileOptions(text), key, note)),
@@ -55,6 +63,10 @@ export function translateDatabase({ peer, databaseName: name = '', note }: Servi
       name: /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written,
       memory: pool && `${Math.ceil(bytes / 1024 ** 2)}Mi`,
       settings: unlessEmpty(settings),
+      hostNames: [...new Set(peer.hosts)],
+      hostPort: port === undefined || port === '3306' ? undefined : Number(port),
+      logins: unlessEmpty(translateLogins(context)),
+      initialData: unlessEmpty(scriptsOf(peer).map(({ file }) => file)),
     }),
   };
 }
@@ -66,14 +78,11 @@ function isOptionFile({ path }: { readonly path: string }): boolean {
 function noteLeftOut({ source, files }: Peer, note: Note): void {
   noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
   for (const name of Object.keys(source.environment ?? {}).filter((key) => !ACCOUNT_VARIABLE.test(key)))
-    note(
-      `environment.${name}`,
-      name === 'TZ' ? 'left out; see `time_zone` in `database.settings`' : 'left out',
-    );
-  noteFiles(
-    files.filter((one) => one.key !== 'secrets' && !isOptionFile(one)),
-    note,
-  );
+    note(`environment.${name}`, 'left out');
+  for (const { key, path } of files.filter(
+    (one) => one.key !== 'secrets' && !isOptionFile(one) && !isScript(one),
+  ))
+    note(key, `${path} is left out`);
   const others = (source.volumes ?? []).filter(
     ({ target }) =>
       !/^\/(var\/lib\/mysql|bitnami(\/\w+)*)\/?$/.test(target) &&
@@ -86,34 +95,13 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
     );
 }
 
-/** An import needs an empty database, so one command loads all SQL files, in the order in which the image ran them. */
-function noteFiles(files: Peer['files'], note: Note): void {
-  const scripts = files
-    .filter(({ path }) => /\.sql(\.(gz|zst|xz|bz2))?$/.test(path))
-    .toSorted((a, b) => (a.path < b.path ? -1 : 1));
-  for (const { key, path } of files.filter((one) => !scripts.includes(one))) note(key, `${path} is left out`);
-  const command = importCommand(scripts.map(({ path, file = path }) => file));
-  const [first, second] = scripts;
-  if (second !== undefined) note(second.key, `its SQL files are not run; to load them: ${command}`);
-  else if (first !== undefined) note(first.key, `${first.path} is not run; to load it: ${command}`);
+function isScript({ path, file }: MountedFile): boolean {
+  return file !== undefined && /\.sql(\.(gz|zst|xz|bz2))?$/.test(path);
 }
 
-/** The formats that the official images unpack. */
-const UNPACKERS: ReadonlyMap<string, string> = new Map([
-  ['.gz', 'gzip -dc'],
-  ['.zst', 'zstd -dc'],
-  ['.xz', 'xz -dc'],
-  ['.bz2', 'bzip2 -dc'],
-]);
-
-/** A pipe would import the other files even if one could not be read. The image also ran a last statement without a semicolon. */
-function importCommand(files: readonly string[]): string {
-  const [first = '', second] = files;
-  if (second === undefined && !/\.(xz|bz2)$/.test(first))
-    return `holdfast database import ${shellWord(first)} --context .`;
-  const reads = files.map((file) => `${UNPACKERS.get(posix.extname(file)) ?? 'cat'} ${shellWord(file)}`);
-  const joined = reads.flatMap((read) => [read, String.raw`printf '\n;\n'`]).join(' && ');
-  return `sql=$(mktemp) && (${joined}) > "$sql" && holdfast database import "$sql" --context . && rm "$sql"`;
+/** Returns the start-up SQL, in the order in which the image runs it. */
+export function scriptsOf({ files }: Pick<Peer, 'files'>): MountedFile[] {
+  return files.filter(isScript).toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 function commandOptions(command: readonly string[], note: Note): Option[] {
@@ -151,7 +139,12 @@ function settingOf([option, value]: Option): Option {
     .toLowerCase()
     .replaceAll('-', '_')
     .replace(/^loose_/, '');
-  if (value !== undefined) return [name, value.replace(/^(["'])(.*)\1$/, '$2')];
+  // MariaDB reads only the first letter of a size's unit.
+  if (value !== undefined)
+    return [
+      OTHER_NAMES.get(name) ?? name,
+      value.replace(/^(["'])(.*)\1$/, '$2').replace(/^(\d+[KMGT])i?B$/i, '$1'),
+    ];
   const plain = name.replace(/^(skip|disable|enable)_/, '');
   return SWITCHES.test(plain) ? [plain, /^(skip|disable)_/.test(name) ? 'OFF' : 'ON'] : [name, undefined];
 }

@@ -30,7 +30,7 @@ export function translateEnvironment(context: ServiceContext): Keys[] {
     ),
   );
   // Holdfast's variables of these names take precedence over everything but `env`.
-  for (const name of DATABASE_PARTS) inherited.delete(name);
+  for (const name of [...DATABASE_PARTS, 'DATABASE_URL']) inherited.delete(name);
   for (const [name, value] of Object.entries(peer.variables))
     translateVariable(
       name,
@@ -54,17 +54,9 @@ function translateVariable(name: string, value: string, isInherited: boolean, co
     );
 }
 
-function noteReserved(name: string, value: string, { peer, database, provided, note }: ServiceContext): void {
-  const path = `environment.${name}`;
-  if (name === 'DATABASE_URL' && database !== undefined) {
-    provided.add(name);
-    if (!/^mysql:\/\/[^?]*$/.test(value))
-      note(
-        path,
-        'is now set by Holdfast, as mysql://USER:PASSWORD@HOST:PORT/NAME; another scheme and options are lost',
-      );
-  } else if (value !== (name === 'PORT' ? String(peer.ports[0]?.port) : '0.0.0.0'))
-    note(path, 'left out, because this name is reserved for Holdfast');
+function noteReserved(name: string, value: string, { peer, note }: ServiceContext): void {
+  if (value !== (name === 'PORT' ? String(peer.ports[0]?.port) : '0.0.0.0'))
+    note(`environment.${name}`, 'left out, because this name is reserved for Holdfast');
 }
 
 /** By convention, `NAME_FILE` is the path of a file with the value of `NAME`. */

@@ -2,13 +2,12 @@
 import { posix } from 'node:path';
 import { keysOf } from '../../../base/raw-value.ts';
 import { shellWord } from '../../../base/shell-command.ts';
-import { pointsAt } from './database-use.ts';
 import { belongsToHost } from './inspect-compose.ts';
 import { boundFiles, type MountedFile } from './mounted-files.ts';
 import { anonymousSource } from './peers.ts';
 import type { ComposeMount } from './project/compose-schema.ts';
-import { filled, hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
-import { clusterHost, withHosts } from './translate-addresses.ts';
+import { hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
+import { noteUnreachable } from './translate-addresses.ts';
 import { withoutUnset } from './translate-environment.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
@@ -28,8 +27,6 @@ export function translateVolumes(context: ServiceContext): Keys {
       volumes[name()] = { path };
       if (mount.type === 'bind')
         note(`became the volume ${name()}, ${importAdvice(name(), source, context)}`);
-      else if (peer.source.build !== undefined)
-        note("starts empty, while Docker copies the image's files into a new volume");
       if (mount.read_only === 'true') note('is writable');
       noteOtherKeys(mount, ['type', 'source', 'target', 'read_only'], 'volumes', context.note);
     }
@@ -127,25 +124,14 @@ export function translateFiles(context: ServiceContext): Keys {
     }
     if (mounted.isProgram === true && text?.startsWith('#!') !== false)
       note(key, `${path} is no longer executable; start it through its interpreter`);
-    noteOldAccount(mounted, context);
+    if (text?.includes('127.0.0.11') === true)
+      note(
+        key,
+        `${path} names Docker's DNS server; remove that \`resolver\`, and name hosts without variables`,
+      );
     return [[path, sourceOf(mounted, context)]];
   });
   return Object.fromEntries(entries);
-}
-
-function noteOldAccount({ key, path, file, text = '' }: MountedFile, context: ServiceContext): void {
-  const { database, provided, note } = context;
-  if (database === undefined) return;
-  if (pointsAt(text, database))
-    note(
-      key,
-      `${path} names the database, which is now ${clusterHost(database, context)}; an account in it must come from DATABASE_USER and DATABASE_PASSWORD`,
-    );
-  const isShared = database.files.some(
-    (other) => other.key === 'secrets' && other.file === file && other.text === text,
-  );
-  if (isShared && !provided.has('DATABASE_PASSWORD'))
-    note(key, `${path} no longer opens the database; the service must read DATABASE_PASSWORD instead`);
 }
 
 const MAY_HAVE_SECRET =
@@ -153,14 +139,10 @@ const MAY_HAVE_SECRET =
 
 /** The project's file stays as it is, so that Compose keeps working. */
 function sourceOf({ key, path, file, text = '' }: MountedFile, context: ServiceContext): Keys {
-  const { note, secrets, peer } = context;
-  const content = withoutUnset(
-    key === 'secrets' ? text : filled(withHosts(text, key, context), 'provided'),
-    key,
-    context,
-  );
-  if (file !== undefined && content === text) return { file };
-  if (file !== undefined) note(key, `${path} is a copy of ${file} with the host names of the cluster`);
+  const { secrets, peer } = context;
+  if (key !== 'secrets') noteUnreachable(text, key, context);
+  if (file !== undefined) return { file };
+  const content = withoutUnset(text, key, context);
   if (key !== 'secrets' && !hasPlaceholder(content) && !MAY_HAVE_SECRET.test(content))
     return { value: content };
   const isComplete = placeholdersIn(content).every(({ kind }) => kind === 'secret');

@@ -3,16 +3,9 @@ import { defined } from '../../../base/defined.ts';
 import { shellWord } from '../../../base/shell-command.ts';
 import { seconds } from './image-config.ts';
 import { numericUser } from './known-images.ts';
-import {
-  filled,
-  hasPlaceholder,
-  hidden,
-  isSecretName,
-  rewrite,
-  type Placeholder,
-} from './project/placeholder.ts';
+import { hasPlaceholder, hidden, isSecretName, rewrite, type Placeholder } from './project/placeholder.ts';
 import { WORD_BREAK } from './references.ts';
-import { withAddresses } from './translate-addresses.ts';
+import { noteUnreachable } from './translate-addresses.ts';
 import { useVariable, withoutInlineSecrets, withoutUnset } from './translate-environment.ts';
 import type { Keys, ServiceContext } from './translation.ts';
 
@@ -34,12 +27,11 @@ function translateCommand(context: ServiceContext): Keys {
   const words = commandWords(context);
   if (words.length === 0) return {};
   if (source.entrypoint !== undefined) return { command: shellLine(words, context) };
-  // Nothing expands a variable in `args`, and only a cluster uses them.
-  const args = words.map((word) => filled(word, 'provided'));
-  if (!args.some(hasPlaceholder)) return { args };
+  // Nothing expands a variable in `args`.
+  if (!words.some(hasPlaceholder)) return { args: words };
   if (image.Entrypoint !== undefined)
     return { command: shellLine([...(image.Entrypoint ?? []), ...words], context) };
-  const why = 'has a secret or an account';
+  const why = 'has a secret';
   if (words[0]?.startsWith('-') === true) {
     context.note('command', `left out, because it ${why}; write it as \`command\`, with the program's name`);
     return {};
@@ -53,13 +45,12 @@ export function commandWords(context: ServiceContext): string[] {
   return translatedWords([...entrypoint, ...command], 'command', context);
 }
 
-/** Returns the words with placeholders for addresses and secrets. */
+/** Returns the words with placeholders for secrets. */
 export function translatedWords(written: readonly string[], path: string, context: ServiceContext): string[] {
   if (written.length === 0) return [];
   const name = `${context.peer.name.replaceAll('-', '_').toUpperCase()}_PASSWORD`;
-  const words = withoutUnset(withAddresses(written.join(WORD_BREAK), path, context), path, context).split(
-    WORD_BREAK,
-  );
+  noteUnreachable(written.join(WORD_BREAK), path, context);
+  const words = written.map((word) => withoutUnset(word, path, context));
   const isClient = words.some((word) => /^(mysql|mariadb)[\w-]*$/.test(word));
   return words.map((word, index) => {
     if (isClient && word.startsWith('-p')) return `-p${hidden(name, word.slice(2))}`;

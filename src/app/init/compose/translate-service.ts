@@ -2,16 +2,15 @@
 import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
-import { DATABASE_PARTS } from '../../database-variables.ts';
+import { databaseUrlFor } from '../database-url.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
-import { pointsAt } from './database-use.ts';
+import { databasesOf, pointsAt } from './database-use.ts';
 import { hasNoDatabaseClient, isTool } from './known-images.ts';
 import { isPlainTcp, textsOf } from './peers.ts';
 import { translateEnvironment } from './translate-environment.ts';
-import { clusterHost } from './translate-addresses.ts';
 import { translateHealth } from './translate-health.ts';
 import { translateFiles, translateVolumes } from './translate-mounts.ts';
 import { translateProcess } from './translate-process.ts';
@@ -25,16 +24,12 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
   const health = translateHealth(context);
   const [volumes, files] = [translateVolumes(context), translateFiles(context)];
   const needed = neededPeers(context);
-  const account = translateAccount(context);
-  for (const other of needed.filter((one) => !one.isDatabase && !context.reached.has(one)))
-    context.note(
-      'depends_on',
-      `if the image or the code names the host ${other.composeName}, change that to ${clusterHost(other, context)}`,
-    );
+  const account = translateAccount(context, folder);
   return {
     ...process,
     ...translatePorts(context),
     ...defined({
+      hostNames: hostNamesOf(context),
       health,
       env: unlessEmpty(env),
       envFrom: unlessEmpty(envFrom),
@@ -48,48 +43,49 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
   };
 }
 
-/** A service keeps what it had under Compose: an account that may create its own tables, or none. */
-function translateAccount(context: ServiceContext): Keys {
-  if (usesDatabase(context)) {
-    completeAccount(context);
-    noteAccount(context);
-    return { changesSchema: true, databaseVariables: hasOtherServer(context) ? 'url' : undefined };
-  }
-  if (context.database === undefined) return {};
-  if (context.peer.source.build !== undefined || !hasNoDatabaseClient(context.peer.image))
-    context.note(
+/** A service that is alone needs its names only if it uses one itself. */
+function hostNamesOf({ peer, peers }: ServiceContext): string[] | undefined {
+  const isNamed =
+    peers.some((other) => other !== peer && !other.isDatabase) ||
+    textsOf(peer).some((text) => pointsAt(text, peer));
+  return peer.ports.length > 0 && isNamed ? [...new Set(peer.hosts)] : undefined;
+}
+
+/** A service keeps what it had under Compose: a login that may create its own tables, and no variables but its own. */
+function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
+  const { database, provided, env } = context;
+  if (database === undefined) return {};
+  if (!mayUseDatabase(context, database)) return { databaseAccount: false };
+  for (const name of new Set(databasesOf(context.peer, database)))
+    if (name !== context.databaseName)
+      context.note(
+        '',
+        `names the database ${name}, which Holdfast does not create; it needs a server or an application of its own`,
+      );
+  if (![...provided].some((name) => name.startsWith('DATABASE_')))
+    return { changesSchema: true, databaseVariables: 'none' };
+  // The rewritten variables come with Holdfast's DATABASE_URL, which a framework may prefer to them.
+  const template = databaseUrlFor(folder);
+  if (template !== undefined) env['DATABASE_URL'] ??= { template };
+  return { changesSchema: true };
+}
+
+/** The project's own code may have the address anywhere. It gets in only with the password, as before. */
+function mayUseDatabase({ peer, peers, note }: ServiceContext, database: Peer): boolean {
+  const isClient = (one: Peer): boolean =>
+    textsOf(one).some((text) => pointsAt(text, database)) ||
+    (!hasNoDatabaseClient(one.image) && neededPeers({ peer: one, peers }).includes(database));
+  if (peer.isServer) return false;
+  if (peer.source.build !== undefined || isClient(peer) || /phpmyadmin|adminer/.test(peer.image.name))
+    return true;
+  if (hasNoDatabaseClient(peer.image)) return false;
+  const showsClient = peers.some((other) => !other.isServer && !isTool(other.image) && isClient(other));
+  if (showsClient)
+    note(
       '',
       'shows no use of the database, so it gets no account; if it needs one, remove `databaseAccount`',
     );
-  return { databaseAccount: false };
-}
-
-function usesDatabase(context: ServiceContext): boolean {
-  const { peer, reached, provided } = context;
-  const isStock = peer.source.build === undefined && hasNoDatabaseClient(peer.image);
-  return (
-    [...(isStock ? [] : neededPeers(context)), ...reached].some(({ isDatabase }) => isDatabase) ||
-    [...provided].some((name) => name.startsWith('DATABASE_')) ||
-    isLikelyClient(context)
-  );
-}
-
-/** If the Compose file shows no client of the database, the application has its address in its code. */
-function isLikelyClient({ peer, peers, database }: ServiceContext): boolean {
-  if (database === undefined) return false;
-  const programs = peers.filter(({ isServer, image }) => !isServer && !isTool(image));
-  const isClient = (other: Peer): boolean =>
-    neededPeers({ peer: other, peers }).includes(database) ||
-    textsOf(other).some((text) => pointsAt(text, database));
-  const isApplication = peer.isHttp || peer.image.isFpm || peer.source.build !== undefined;
-  return programs.includes(peer) && isApplication && !programs.some(isClient);
-}
-
-/** Holdfast's port and account must not complete the address of another server. */
-function hasOtherServer({ database, env, provided }: ServiceContext): boolean {
-  return (
-    database !== undefined && 'DATABASE_HOST' in env && !DATABASE_PARTS.some((name) => provided.has(name))
-  );
+  return !showsClient;
 }
 
 function noteDifferences({ peer: { source, image, ports, isServer }, note }: ServiceContext): void {
@@ -100,7 +96,6 @@ function noteDifferences({ peer: { source, image, ports, isServer }, note }: Ser
       'restart',
       'Holdfast restarts it whenever it exits; if it should run once, remove it and use `jobs` or `migrations.run`',
     );
-  if (source.hostname !== undefined) note('hostname', 'left out');
   if (isServer)
     note(
       '',
@@ -111,46 +106,6 @@ function noteDifferences({ peer: { source, image, ports, isServer }, note }: Ser
       'image',
       `${image.name} may declare a user, ports, volumes, variables or a health check that are missing here: ${image.problem}`,
     );
-}
-
-/** Many projects leave the user or the password to the image's default. Its variable is usually named like the other. */
-function completeAccount({ env, provided, peer, note }: ServiceContext): void {
-  for (const [has, lacks] of [
-    ['USER', 'PASSWORD'],
-    ['PASSWORD', 'USER'],
-  ] as const) {
-    const known = Object.keys(env).find(
-      (name) => name.endsWith(`_${has}`) && valueAt(env, name, 'variable') === `DATABASE_${has}`,
-    );
-    const prefix = known?.slice(0, -has.length);
-    const [name, variable] = [`${prefix}${lacks}`, `DATABASE_${lacks}`];
-    if (!(`${prefix}HOST` in env) || provided.has(variable) || name in peer.variables) continue;
-    env[name] = { variable };
-    provided.add(variable);
-    note(`environment.${name}`, 'added for the generated account; check that the image reads this name');
-  }
-}
-
-function noteAccount({ provided, reached, env, databaseName, note }: ServiceContext): void {
-  const hasHost = [...reached].some(({ isDatabase }) => isDatabase);
-  const parts = [
-    'DATABASE_USER',
-    'DATABASE_PASSWORD',
-    ...(databaseName === undefined ? ['DATABASE_NAME'] : []),
-  ];
-  const missing = [...(hasHost ? [] : ['DATABASE_HOST']), ...parts.filter((name) => !provided.has(name))];
-  if (missing.length > 0 && !provided.has('DATABASE_URL'))
-    note('', `the database has a new host and account; to log in, it must also read ${missing.join(', ')}`);
-  for (const name of Object.keys(env).filter(
-    (key) => /ROOT/i.test(key) && valueAt(env, key, 'variable') === 'DATABASE_PASSWORD',
-  ))
-    note(
-      `environment.${name}`,
-      'is now the password of DATABASE_USER, because no service can log in as root',
-    );
-  for (const name of provided)
-    if (Object.hasOwn(env, name))
-      note(`environment.${name}`, "hides Holdfast's variable of this name; check where the service uses it");
 }
 
 function neededPeers({ peer: { source }, peers }: Pick<ServiceContext, 'peer' | 'peers'>): Peer[] {

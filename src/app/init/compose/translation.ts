@@ -51,8 +51,8 @@ export interface ServiceContext {
   readonly databaseName: string | undefined;
   /** The host names of all containers, including those that are left out. */
   readonly allHosts: readonly string[];
-  /** Collects the peers to which a reference was rewritten. */
-  readonly reached: Set<Peer>;
+  /** The containers whose addresses are rewritten in the service's variables. */
+  readonly rewritten: readonly Peer[];
   /** Collects the variables of Holdfast that the service uses. */
   readonly provided: Set<string>;
   readonly secrets: ComposeSecrets;

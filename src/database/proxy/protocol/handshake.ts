@@ -186,6 +186,8 @@ export function tokenFor({ once, twice }: PasswordHashes, scramble: Buffer): Buf
 }
 
 export function isTokenFor(token: Buffer, password: PasswordHashes, scramble: Buffer): boolean {
+  // A client sends nothing for an empty password.
+  if (token.length === 0) return password.once.equals(hash('sha1', '', 'buffer'));
   return token.length === SCRAMBLE_BYTES && timingSafeEqual(token, tokenFor(password, scramble));
 }
 

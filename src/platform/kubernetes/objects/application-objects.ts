@@ -12,6 +12,7 @@ import { volumeObjects } from '../volumes/volume-claims.ts';
 import type { MigrationFiles } from './injected-containers.ts';
 import { backupObjects, type Provisioning } from './backup-objects.ts';
 import { databaseObjects } from './database-objects.ts';
+import { stableServices } from './host-names.ts';
 import { ledgerObjects } from './ledger-objects.ts';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS, canaryName } from './names.ts';
@@ -82,6 +83,7 @@ export function foundationLayer(app: App, context: RenderContext): DesiredObject
   const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], context));
   return [
     ...networkPolicies(app, context),
+    ...stableServices(app, context),
     ...secretObjects(input),
     ...fileObjects(app, context),
     ...databaseObjects(input),

@@ -137,6 +137,8 @@ export interface ObjectNames {
   service(service: string): string;
   /** The Service with a service's published ports. */
   published(service: string): string;
+  /** The Service that a service's `hostNames` lead to. */
+  stable(service: string): string;
   /** The claim of a shared volume. */
   volume(volume: string): string;
   /** The claim of one instance's own volume, as the StatefulSet names it. */
@@ -168,6 +170,7 @@ export function namesOf(app: string): ObjectNames {
     memory: `${app}-holdfast`,
     service: (service) => `${app}-${service}`,
     published: (service) => `${app}-${service}-published`,
+    stable: (service) => `${app}-${service}-stable`,
     volume: (volume) => `${app}-volume-${volume}`,
     instanceVolume: (volume, service, ordinal) => `volume-${volume}-${app}-${service}-${ordinal}`,
     owners: (service) => `${app}-${service}-owners`,

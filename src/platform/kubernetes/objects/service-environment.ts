@@ -1,8 +1,13 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
-import { DATABASE_PARTS, getsDatabaseParts } from '../../../app/database-variables.ts';
+import { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../../../app/database-variables.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
-import { hasDatabaseAccount, hasSqlProxy, ledgerAccessOf } from '../../../app/service-access.ts';
+import {
+  hasDatabaseAccount,
+  hasSqlProxy,
+  ledgerAccessOf,
+  USUAL_DATABASE_PORT,
+} from '../../../app/service-access.ts';
 import {
   addressVariables,
   expandTemplate,
@@ -42,6 +47,8 @@ export function accountKey({ name, changesSchema }: Service): string {
 /** The keys of LEDGER_URL in the ledger's Secret, by what it allows. */
 export const LEDGER_URL_KEYS = { append: 'url', erase: 'erase-url' } as const;
 
+const SIDECAR_PREFIX = 'HOLDFAST_SIDECAR_';
+
 /** A value that Holdfast generates once and keeps. */
 export interface GeneratedValue {
   /** Its key in the Secret of generated values. */
@@ -71,7 +78,10 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
     { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
     ...handoffVariables(service),
     ...plainVariables(locationVariables(app, service)),
-    ...databaseUrls(app, service),
+    // The sidecar still has a replaced URL, so a change of its password must replace the pods.
+    ...databaseUrls(app, service).map((url) =>
+      replacesUrl(service, url.name) ? { ...url, name: SIDECAR_PREFIX + url.name } : url,
+    ),
     ...ledgerUrl(app, service),
   ];
   return [...own.filter(({ name }) => given.every((one) => one.name !== name)), ...given];
@@ -86,7 +96,9 @@ export function containerEnvironment(app: App, service: Service, ipv6?: boolean)
   if (lacking !== undefined)
     throw new UserError(`services.${service.name}.env.${lacking.name}: ${lacking.message}`);
   const host = { name: 'HOST', value: wildcardAddress(ipv6) };
-  const own = serviceEnvironment(app, service).map((one) => (one.name === 'HOST' ? host : one));
+  const own = serviceEnvironment(app, service)
+    .filter(({ name }) => !name.startsWith(SIDECAR_PREFIX))
+    .map((one) => (one.name === 'HOST' ? host : one));
   const position = ({ name }: EnvVar): number => Number(service.env[name]?.kind === 'template');
   return [...own, ...databaseParts(app, service), routerUrl(app)].toSorted(
     (a, b) => position(a) - position(b),
@@ -124,8 +136,13 @@ function usesPartsTogether(service: Service): boolean {
 export function proxyVariables(app: App, service: Service): EnvVar[] {
   const { database } = app;
   if (database === undefined || database.topology === 'external' || !hasSqlProxy(app, service)) return [];
-  const { primaryWait, queryStatistics } = database;
+  const { primaryWait, queryStatistics, hostNames, hostPort = USUAL_DATABASE_PORT, logins = [] } = database;
   return [
+    ...(hostNames === undefined ? [] : [{ name: 'HOLDFAST_HOST_PORT', value: String(hostPort) }]),
+    ...logins.flatMap(({ user, password }, index) => [
+      { name: `HOLDFAST_LOGIN_${index}`, value: escaped(user) },
+      ...(password === undefined ? [] : [secretVariable(`HOLDFAST_PASSWORD_${index}`, password)]),
+    ]),
     ...(primaryWait === undefined ? [] : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${primaryWait}ms` }]),
     ...(queryStatistics === false ? [{ name: 'HOLDFAST_QUERY_STATISTICS', value: 'off' }] : []),
   ];
@@ -275,7 +292,7 @@ export function generatedValues(app: App): GeneratedValue[] {
 
 /** Lists the Secret keys that a service's environment refers to. */
 export function secretsOf(app: App, service: Service): SecretKey[] {
-  return serviceEnvironment(app, service).flatMap(({ valueFrom }) => {
+  return [...serviceEnvironment(app, service), ...proxyVariables(app, service)].flatMap(({ valueFrom }) => {
     const { name, key } = valueFrom?.secretKeyRef ?? {};
     return name === undefined || key === undefined ? [] : [{ secret: name, key }];
   });

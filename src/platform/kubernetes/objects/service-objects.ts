@@ -9,6 +9,7 @@ import { hasSqlProxy } from '../../../app/service-access.ts';
 import { portsOf } from '../../../app/service-variables.ts';
 import { hasOwnVolumes } from '../../../app/volumes.ts';
 import { kubernetesRevisionHash } from '../../revision-hash.ts';
+import { hostEntries } from './host-names.ts';
 import { seconds } from './container-settings.ts';
 import {
   disruptionBudget,
@@ -57,7 +58,11 @@ const WORKER_MIN_READY_SECONDS = 1;
  * from other values: pods that lack them get them with the service's next change.
  */
 export function revisionHashOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
-  const variables = [...serviceEnvironment(app, service), ...proxyVariables(app, service)];
+  const hosts = hostEntries(app, service).map(({ target, names }) => ({
+    name: `hosts ${target}`,
+    value: names.join(),
+  }));
+  const variables = [...serviceEnvironment(app, service), ...proxyVariables(app, service), ...hosts];
   return kubernetesRevisionHash(service, variables, revision);
 }
 

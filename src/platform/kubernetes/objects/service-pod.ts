@@ -11,9 +11,10 @@ import { containerWorkingDir } from '../../../app/platform-keys.ts';
 import { portsOf } from '../../../app/service-variables.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
 import { nonEmpty, defined } from '../../../base/defined.ts';
-import { containerCommand } from '../../../base/shell-command.ts';
+import { containerCommand, hasNonShellNames, plainWords } from '../../../base/shell-command.ts';
 import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';
+import { podHosts } from './host-names.ts';
 import { injectedContainers, type InjectedContainerOptions } from './injected-containers.ts';
 import { ANNOTATIONS, labelsOf, PORTS, selectorOf } from './names.ts';
 import { patchedPod } from './pod-patch.ts';
@@ -41,6 +42,7 @@ const FIRST_UNPRIVILEGED_PORT = 1024;
 export function instancePod(input: InstancePodInput, revisionHash: string): PodTemplateSpec {
   const { app, service, added } = input;
   const injected = injectedContainers(app, service, added);
+  const hosts = podHosts(app, service, added.images, true);
   const { volumes, volumeMounts } = serviceMounts(app, service, true);
   const pod = {
     metadata: podMetadata(service.placement, {
@@ -52,9 +54,10 @@ export function instancePod(input: InstancePodInput, revisionHash: string): PodT
       hasLowPort: portsOf(service).some(({ port }) => port < FIRST_UNPRIVILEGED_PORT),
       terminationGracePeriodSeconds: gracePeriodSeconds(service),
       topologySpreadConstraints: spread(selectorOf(app.name, service.name, service.name), input.lacksZones),
-      initContainers: injected.initContainers,
-      containers: [instanceContainer(input, volumeMounts)],
-      volumes: [...injected.volumes, ...volumes],
+      hostAliases: hosts.hostAliases,
+      initContainers: [...hosts.initContainers, ...injected.initContainers],
+      containers: [instanceContainer(input, [...volumeMounts, ...hosts.volumeMounts])],
+      volumes: [...injected.volumes, ...volumes, ...hosts.volumes],
     }),
   };
   return patchedPod(pod, service.podPatch);
@@ -64,14 +67,14 @@ function instanceContainer(
   { app, service, ipv6 }: InstancePodInput,
   mounts: Container['volumeMounts'] = [],
 ): Container {
-  const { command, args, stopSignal } = service;
+  const { command, args } = service;
   const usesHandoff = service.stateful?.handoff === true;
   const preStop = preStopHook(service);
   return {
     name: service.name,
     ...defined({
       image: service.image,
-      command: command === undefined ? undefined : containerCommand(command, stopSignal).map(escaped),
+      command: command === undefined ? undefined : commandOf(service, command),
       args: args?.map(escaped),
       workingDir: containerWorkingDir(service),
       envFrom: nonEmpty(environmentSets(service)),
@@ -86,6 +89,11 @@ function instanceContainer(
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: containerSecurity(service),
   };
+}
+
+function commandOf({ env, stopSignal }: Service, command: string): string[] {
+  const words = hasNonShellNames(Object.keys(env)) ? plainWords(command) : undefined;
+  return (words ?? containerCommand(command, stopSignal)).map(escaped);
 }
 
 function containerPorts(service: Service, usesHandoff: boolean): ContainerPort[] {
@@ -113,6 +121,7 @@ export interface PodCommand {
  */
 export function commandPod(app: App, service: Service, { name, command, sidecar }: PodCommand): PodOptions {
   const direct = containerEnvironment(app, service);
+  const hosts = podHosts(app, service, sidecar, false);
   const { volumes, volumeMounts } = serviceMounts(app, service, false);
   const container: Container = {
     name,
@@ -122,7 +131,7 @@ export function commandPod(app: App, service: Service, { name, command, sidecar 
       workingDir: containerWorkingDir(service),
       envFrom: nonEmpty(environmentSets(service)),
       env: sidecar === undefined ? direct : throughSqlProxy(app, service, direct),
-      volumeMounts: nonEmpty(volumeMounts),
+      volumeMounts: nonEmpty([...volumeMounts, ...hosts.volumeMounts]),
     }),
     resources: resources(service.resources, COMMAND_RESOURCES),
     terminationMessagePolicy: 'FallbackToLogsOnError',
@@ -132,9 +141,13 @@ export function commandPod(app: App, service: Service, { name, command, sidecar 
     ...sharedOptions(service),
     labels: accessLabels(service),
     affinity: besideInstance(app, service),
-    initContainers: sidecar && commandSidecar(app, service, sidecar).initContainers,
+    hostAliases: hosts.hostAliases,
+    initContainers: sidecar && [
+      ...hosts.initContainers,
+      ...commandSidecar(app, service, sidecar).initContainers,
+    ],
     containers: [container],
-    volumes,
+    volumes: [...volumes, ...hosts.volumes],
   };
 }
 

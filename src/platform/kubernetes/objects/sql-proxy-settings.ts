@@ -20,6 +20,10 @@ export interface SqlProxySettings {
   readonly service: string;
   readonly revision: string;
   readonly hasStatistics: boolean;
+  /** The port of `database.hostNames`. */
+  readonly hostPort: number | undefined;
+  /** The passwords of `database.logins`, by user. */
+  readonly logins: ReadonlyMap<string, string>;
 }
 
 /** @throws UserError that names the missing variable */
@@ -29,6 +33,12 @@ export function sqlProxySettings(env: Environment): SqlProxySettings {
     anyAgent: textIn(env, 'HOLDFAST_AGENTS'),
     primaryWait: durationIn(env, 'HOLDFAST_PRIMARY_WAIT', `${PRIMARY_WAIT}ms`),
     service: env['HOLDFAST_STATEMENTS_OF'] ?? 'unknown',
+    hostPort: Number(env['HOLDFAST_HOST_PORT']) || undefined,
+    logins: new Map(
+      Object.keys(env)
+        .filter((name) => name.startsWith('HOLDFAST_LOGIN_'))
+        .map((name) => [env[name] ?? '', env[name.replace('LOGIN', 'PASSWORD')] ?? '']),
+    ),
     hasStatistics: env['HOLDFAST_QUERY_STATISTICS'] !== 'off',
     revision: env['HOLDFAST_REVISION'] ?? '',
   };

@@ -1,5 +1,5 @@
 /** The environment and working directory of one instance, for its process and for its `health.command`. Pure. */
-import { getsDatabaseParts } from '../../../app/database-variables.ts';
+import { getsDatabaseParts, replacesUrl } from '../../../app/database-variables.ts';
 import type { Service } from '../../../app/model.ts';
 import { layoutVariables } from '../../../app/service-variables.ts';
 import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
@@ -56,7 +56,7 @@ function labelledLogin(
   labelled: (user: string) => string,
 ): Record<string, string> {
   const isHoldfasts = (...names: string[]): boolean =>
-    names.every((name) => name in env && !(name in service.env));
+    names.every((name) => name in env && !(name in service.env) && !replacesUrl(service, name));
   const urls = ['DATABASE_URL', 'DATABASE_READ_URL']
     .filter((name) => isHoldfasts(name))
     .map((name) => {

@@ -8,7 +8,7 @@ import {
 } from '../../../app/service-variables.ts';
 import { listenerName, LOOPBACK } from '../service-proxy/listeners.ts';
 import { copyFiles, createVolumes, resolveVariableSets } from './service-inputs.ts';
-import { getsDatabaseParts } from '../../../app/database-variables.ts';
+import { getsDatabaseParts, replacesUrl } from '../../../app/database-variables.ts';
 import { hasSqlProxy, ledgerAccessOf } from '../../../app/service-access.ts';
 import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
 import { defined } from '../../../base/defined.ts';
@@ -41,6 +41,9 @@ export interface ServiceEnvironment {
   readonly significant: Readonly<Record<string, string>>;
 }
 
+/** Both the file's URL and the account's are significant, so the former has this name there. */
+const OWN_URL = 'HOLDFAST_OWN_DATABASE_URL';
+
 /** @throws UserError for a value, a set of variables or a file that is not available */
 export async function serviceEnvironment(
   app: App,
@@ -56,12 +59,14 @@ export async function serviceEnvironment(
   const fromSets = Object.entries(await resolveVariableSets(service, context)).filter(
     ([name]) => !(name in parts),
   );
+  const own = await resolveEnvironment(app, service, context);
   const significant = {
     ...Object.fromEntries(fromSets),
     // The file may override it.
     ...defined({ DATABASE_READ_URL: readUrl }),
-    ...(await resolveEnvironment(app, service, context)),
+    ...own,
     ROUTER_URL: internalRouterUrl(app, routerPort),
+    ...(replacesUrl(service, 'DATABASE_URL') && defined({ [OWN_URL]: own['DATABASE_URL'] })),
     ...defined({ DATABASE_URL: databaseUrl, LEDGER_URL: ledgerUrlOf(service, ledgerUrls) }),
     ...(await handoffVariables(service, state)),
     ...addressVariables(app, service, {
@@ -84,7 +89,13 @@ export async function serviceEnvironment(
     ...layout,
     ...stopVariable(service),
   };
-  return { significant, all: withTemplates(service, all) };
+  const given = Object.entries(all).filter(
+    ([name]) => name !== OWN_URL && !(name.endsWith('_URL') && replacesUrl(service, name)),
+  );
+  const replacing = Object.entries({ ...Object.fromEntries(fromSets), ...own }).filter(([name]) =>
+    replacesUrl(service, name),
+  );
+  return { significant, all: withTemplates(service, Object.fromEntries([...given, ...replacing])) };
 }
 
 /** The URLs that lead through the SQL proxy. They are not significant, so an instance that lacks them is not replaced for that. */

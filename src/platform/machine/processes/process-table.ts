@@ -7,6 +7,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { defined } from '../../../base/defined.ts';
+import { hasNonShellNames } from '../../../base/shell-command.ts';
 import { failuresAfter } from '../../../base/backoff.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { openLog } from './log-file.ts';
@@ -128,7 +129,8 @@ export class ProcessTable {
   async #spawn(id: string, command: ProcessCommand, mark: string): Promise<void> {
     const log = await openLog(command.output);
     try {
-      const child = spawn(command.program, command.args, {
+      const needsBash = command.program === '/bin/sh' && hasNonShellNames(Object.keys(command.env));
+      const child = spawn(needsBash ? '/bin/bash' : command.program, command.args, {
         cwd: command.cwd,
         env: { ...command.env, [TAG_VARIABLE]: mark },
         detached: true,

@@ -1,5 +1,7 @@
 /** Builds the model that `docker compose config` prints: it follows `include` and `extends`, merges files and resolves variables. */
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
+import { shellWord } from '../../../../base/shell-command.ts';
+import { UserError } from '../../../../base/errors.ts';
 import { defined } from '../../../../base/defined.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import { valueAt } from '../../../../base/raw-value.ts';
@@ -11,6 +13,8 @@ import { merge, parseCompose, type ParsedCompose } from './parse-compose.ts';
 import { filled, hasPlaceholder, readable } from './placeholder.ts';
 
 export interface ProjectSource {
+  /** The folder's files that look like Compose files, such as `compose.prod.yaml`. */
+  readonly others?: readonly string[];
   /** An absolute path. */
   readonly folder: string;
   readonly shell: Environment;
@@ -50,8 +54,6 @@ const OVERRIDES: readonly string[] = ['compose', 'docker-compose'].flatMap((name
 
 /** Returns undefined if the folder has no Compose file. @throws UserError if a file is missing or invalid */
 export async function loadProject(source: ProjectSource): Promise<Project | undefined> {
-  const [main] = await existing(NAMES, source);
-  if (main === undefined) return undefined;
   const fromShell = new Set<string>();
   const shell: Lookup = (name) => {
     if (name === 'PWD') return source.folder;
@@ -60,10 +62,13 @@ export async function loadProject(source: ProjectSource): Promise<Project | unde
     return source.shell[name];
   };
   const dotenv = withDotenvs(shell, await existing(['.env'], source));
+  const files =
+    dotenv('COMPOSE_FILE')?.split(dotenv('COMPOSE_PATH_SEPARATOR') ?? ':') ?? (await usualFiles(source));
+  if (files.length === 0) return undefined;
+  const [main] = await existing(files.slice(0, 1), source);
   const lookup: Lookup = (name) =>
-    dotenv(name) ?? (name === 'COMPOSE_PROJECT_NAME' ? projectName(main, source.folder, dotenv) : undefined);
-  const usual = [main, ...(await existing(OVERRIDES, source)).slice(0, 1)].map(({ name }) => name);
-  const files = lookup('COMPOSE_FILE')?.split(lookup('COMPOSE_PATH_SEPARATOR') ?? ':') ?? usual;
+    dotenv(name) ??
+    (name === 'COMPOSE_PROJECT_NAME' ? main && projectName(main, source.folder, dotenv) : undefined);
   const scope: Scope = {
     ...source,
     lookup,
@@ -83,6 +88,21 @@ export async function loadProject(source: ProjectSource): Promise<Project | unde
     profiles: profilesOf(lookup),
     fromShell: [...fromShell],
   };
+}
+
+/** Without a file of a usual name, the only other one is meant. */
+async function usualFiles(source: ProjectSource): Promise<readonly string[]> {
+  const [[main], [override], { others = [] }] = [
+    await existing(NAMES, source),
+    await existing(OVERRIDES, source),
+    source,
+  ];
+  if (main !== undefined) return [main.name, override?.name ?? []].flat();
+  if (others.length < 2) return others;
+  const commands = others.map((name) => `\n  export COMPOSE_FILE=${shellWord(name)}`).join('');
+  throw new UserError(
+    `there are several Compose files, and none has the usual name. Choose one, and run the command again:${commands}`,
+  );
 }
 
 function profilesOf(lookup: Lookup): string[] {
