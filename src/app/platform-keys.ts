@@ -15,7 +15,6 @@ export function containerWorkingDir({ workingDir }: Service): string | undefined
 
 /** Returns one note for each component with keys that a machine does not use. */
 export function notesForMachine({ services, database, router, networkPolicy }: App): string[] {
-  const managed = database?.topology === 'external' ? undefined : database;
   return [
     ...services.flatMap((service) => {
       const { port, args, user, runAsRoot, podPatch, placement, resources, workingDir } = service;
@@ -41,16 +40,22 @@ export function notesForMachine({ services, database, router, networkPolicy }: A
       'ingress.clusterIssuer': router.ingress?.clusterIssuer,
     }),
     ...onlyOnKubernetes('networkPolicy', { ...networkPolicy }),
-    ...onlyOnKubernetes('database', {
-      ...managed?.placement,
-      zones: managed?.zones,
-      hostNames: managed?.hostNames,
-      hostPort: managed?.hostPort,
-      logins: managed?.logins,
-      maxStorage: managed?.maxStorage,
-      'resources.limits': managed?.resources?.limits,
-    }),
+    ...databaseNotes(database),
   ];
+}
+
+function databaseNotes(database: App['database']): string[] {
+  if (database === undefined || database.topology === 'external') return [];
+  const { placement, zones, hostNames, hostPort, logins, maxStorage, resources } = database;
+  return onlyOnKubernetes('database', {
+    ...placement,
+    zones,
+    hostNames,
+    hostPort,
+    logins,
+    maxStorage,
+    'resources.limits': resources?.limits,
+  });
 }
 
 function onlyOnKubernetes(path: string, values: Readonly<Record<string, unknown>>): string[] {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheFolder, clusterFolder } from '../cluster/run-script.ts';
 
-export const APPLICATIONS = ['redmine', 'spring', 'php'] as const;
+export const APPLICATIONS: readonly string[] = ['redmine', 'spring', 'php'];
 
 const run = (program: string, args: string[], cwd?: string) =>
   promisify(execFile)(program, args, { cwd, maxBuffer: 1 << 26 });

@@ -27,6 +27,9 @@ describe('applications as they are', () => {
     holdfast = resources.use(await startHoldfast({ nodes: 1 }));
     await holdfast.cluster.load(images);
     await holdfast.namespace(NAMESPACE);
+    // Most images start as root, which the restricted level refuses.
+    const level = 'pod-security.kubernetes.io/enforce=baseline';
+    await holdfast.cluster.kubectl(['label', '--overwrite', 'namespace', NAMESPACE, level]);
   });
   after(() => resources.disposeAsync());
 

@@ -521,7 +521,7 @@ spec:
                           - all
                           - url
                           - none
-                        description: Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default), only the URLs, or none.
+                        description: Whether to set the URLs and their parts such as DATABASE_HOST (the default), only URLs, or none.
                       resources:
                         type: object
                         description: The Kubernetes resources of each instance.
@@ -1198,7 +1198,7 @@ spec:
                       type: string
                       pattern: ^\d+\.\d+$
                       maxLength: 10
-                      description: A MariaDB series that Holdfast is not tested with, to which the data may be converted.
+                      description: The MariaDB series to which the data may be converted. On Kubernetes every upgrade needs it; on a machine only one to a series that Holdfast is not tested with.
                     image:
                       type: string
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$

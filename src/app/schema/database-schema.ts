@@ -150,7 +150,9 @@ export const database = group('topology and more', {
     .describe('SQL files that `up` and `deploy` import into a new database, in this order.'),
   upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
     .optional()
-    .describe('A MariaDB series that Holdfast is not tested with, to which the data may be converted.'),
+    .describe(
+      'The MariaDB series to which the data may be converted. On Kubernetes every upgrade needs it; on a machine only one to a series that Holdfast is not tested with.',
+    ),
   image: imageName
     .optional()
     .describe(

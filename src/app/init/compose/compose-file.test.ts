@@ -203,7 +203,7 @@ test("Nextcloud's env file is passed on, and Redis runs alone", async () => {
     ...ALONE,
   });
   assert.deepEqual([at('services.cron.command'), at('services.cron.port')], ['/cron.sh', 'none']);
-  assert.deepEqual(at('database.settings'), { transaction_isolation: 'READ-COMMITTED' });
+  assert.deepEqual(at('database.settings'), { time_zone: 'UTC', transaction_isolation: 'READ-COMMITTED' });
   assert.match(said, /binlog_format: left out/);
 });
 

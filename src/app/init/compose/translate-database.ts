@@ -43,18 +43,7 @@ export function translateDatabase(context: ServiceContext): Keys {
   const { peer, databaseName: name = '', note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(peer, note);
-  const { TZ: zone, MYSQL_TCP_PORT: tcpPort } = peer.variables;
-  const {
-    innodb_buffer_pool_size: pool,
-    port = tcpPort,
-    ...settings
-  } = Object.fromEntries([
-    ...(zone === undefined || hasPlaceholder(zone) ? [] : [['time_zone', zone] as const]),
-    ...peer.files
-      .filter(isOptionFile)
-      .flatMap(({ key, text = '' }) => toSettings(fileOptions(text), key, note)),
-    ...toSettings(commandOptions(peer.source.command ?? [], note), 'command', note),
-  ]);
+  const { innodb_buffer_pool_size: pool, port, ...settings } = settingsOf(context);
   const bytes = Number(settingNumber(pool ?? ''));
   const written = peer.files.find(({ path }) => path === name)?.text?.trim() ?? name;
   return {
@@ -69,6 +58,19 @@ export function translateDatabase(context: ServiceContext): Keys {
       initialData: unlessEmpty(scriptsOf(peer).map(({ file }) => file)),
     }),
   };
+}
+
+/** The command line overrides the option files, which override the variables. */
+function settingsOf({ peer, note }: ServiceContext): Record<string, string> {
+  const { TZ: zone, MYSQL_TCP_PORT: port } = peer.variables;
+  return Object.fromEntries([
+    ...(zone === undefined || hasPlaceholder(zone) ? [] : [['time_zone', zone] as const]),
+    ...(port === undefined ? [] : [['port', port] as const]),
+    ...peer.files
+      .filter(isOptionFile)
+      .flatMap(({ key, text = '' }) => toSettings(fileOptions(text), key, note)),
+    ...toSettings(commandOptions(peer.source.command ?? [], note), 'command', note),
+  ]);
 }
 
 function isOptionFile({ path }: { readonly path: string }): boolean {

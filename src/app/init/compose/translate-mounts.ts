@@ -39,7 +39,7 @@ function importAdvice(volume: string, source: string, { facts }: ServiceContext)
   const found = facts.paths.get(source);
   return found?.kind === 'folder' && found.files?.length !== 0
     ? `without the contents of ${source}; to copy them: holdfast volume import ${volume} ${shellWord(source)} --context .`
-    : `which starts empty; no files were found in ${source}`;
+    : `which starts with the files of the image; none were found in ${source}`;
 }
 
 /** A development setup often has its code only in a mount. */

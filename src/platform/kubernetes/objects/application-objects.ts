@@ -8,6 +8,7 @@ import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { jobObjects } from '../jobs/cron-jobs.ts';
 import type { Secret } from '../observe/kinds.ts';
+import { onOneNode } from '../volumes/one-node.ts';
 import { volumeObjects } from '../volumes/volume-claims.ts';
 import type { MigrationFiles } from './injected-containers.ts';
 import { backupObjects, type Provisioning } from './backup-objects.ts';
@@ -44,6 +45,8 @@ export interface RenderContext extends PolicyContext {
   readonly lacksZones?: boolean;
   /** Where the cluster creates volumes of a class. */
   readonly provisions?: (storageClass: string | undefined) => Provisioning;
+  /** The shared volumes that only one node can mount. */
+  readonly oneNodeVolumes?: readonly string[];
   readonly deleteData: boolean;
   /** The App's annotations `hold` and `copyOf`. */
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };
@@ -89,14 +92,15 @@ export function foundationLayer(app: App, context: RenderContext): DesiredObject
     ...databaseObjects(input),
     ...ledgerObjects({ ...input, revision }),
     ...backupObjects(input),
-    ...volumeObjects(app, context.namespace),
+    ...volumeObjects(app, context.namespace, context.oneNodeVolumes),
   ];
 }
 
 /** Returns the objects of all services and jobs. */
 export function serviceLayer(app: App, context: RenderContext): DesiredObject[] {
   const jobs = app.jobs === undefined ? [] : jobObjects(app, context, revisionHashes(app, context));
-  return [...app.services.flatMap((service) => objectsOf(app, service, context)), ...jobs];
+  const services = app.services.flatMap((service) => objectsOf(app, service, context));
+  return onOneNode(app, context.oneNodeVolumes ?? [], [...services, ...jobs]);
 }
 
 /**

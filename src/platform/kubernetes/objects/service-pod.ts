@@ -12,6 +12,7 @@ import { portsOf } from '../../../app/service-variables.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
 import { nonEmpty, defined } from '../../../base/defined.ts';
 import { containerCommand, hasNonShellNames, plainWords } from '../../../base/shell-command.ts';
+import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';
 import { podHosts } from './host-names.ts';
@@ -60,7 +61,7 @@ export function instancePod(input: InstancePodInput, revisionHash: string): PodT
       volumes: [...injected.volumes, ...volumes, ...hosts.volumes],
     }),
   };
-  return patchedPod(pod, service.podPatch);
+  return patchedPod({ ...pod, spec: withFilledVolumes(pod.spec, added.images) }, service.podPatch);
 }
 
 function instanceContainer(
