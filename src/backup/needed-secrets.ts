@@ -17,6 +17,7 @@ export function neededSecrets({ services, database, router, backup, notify }: Ap
     secret === undefined ? [] : keys.map((key) => ({ secret, key, usedBy }));
   return [
     ...services.flatMap(ofService),
+    ...ofLogins(database),
     ...ofSource(external?.url, 'database.url'),
     ...ofSource(external?.replicas, 'database.replicas'),
     ...tlsSecrets(router.tls).flatMap((secret) => withKeys(secret, ['tls.crt', 'tls.key'], 'router.tls')),
@@ -40,4 +41,11 @@ function ofService({ name, env, files = {}, envFrom = [] }: Service): NeededSecr
 
 function ofSource(source: ValueSource | undefined, usedBy: string): NeededSecret[] {
   return source?.kind === 'secret' ? [{ secret: source.secret, key: source.key, usedBy }] : [];
+}
+
+function ofLogins(database: App['database']): ReturnType<typeof neededSecrets> {
+  if (database === undefined || database.topology === 'external') return [];
+  return (database.logins ?? []).flatMap(({ user, password }) =>
+    password === undefined ? [] : [{ ...password, usedBy: `database.logins.${user}` }],
+  );
 }
