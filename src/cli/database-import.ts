@@ -16,9 +16,12 @@ import { targetOf, type CommandContext, type CommonOptions } from './command.ts'
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 import { askHidden } from './secret.ts';
+import { importInitialData } from '../client/database/initial-data.ts';
 
 export interface ImportOptions extends CommonOptions {
   readonly from?: string;
+  readonly initialData?: boolean;
+  readonly keepSettings?: boolean;
   readonly replace?: boolean;
   /** Whether maintenance is on during the import. Unset asks on a terminal. */
   readonly maintenance?: boolean;
@@ -29,7 +32,8 @@ export interface ImportOptions extends CommonOptions {
 
 interface Input extends Disposable {
   readonly name: string;
-  readonly bytes: AsyncIterable<Buffer>;
+  /** The initial data has several files, which are opened later. */
+  readonly bytes?: AsyncIterable<Buffer>;
   readonly size?: number;
   readonly server?: SourceDatabase;
 }
@@ -37,6 +41,18 @@ interface Input extends Disposable {
 /** The size of each read from a file, in bytes. */
 const READ_BYTES = 1024 ** 2;
 const PASSWORD_VARIABLE = 'HOLDFAST_SOURCE_PASSWORD';
+
+const NOTHING_IMPORTED: ImportResult = {
+  database: 'the database',
+  tables: 0,
+  rows: 0,
+  history: 'none',
+  hasLedger: false,
+  dropped: [],
+  notes: ['The database keeps what it has, and no longer waits for the initial data.'],
+  next: null,
+  diverged: [],
+};
 
 /** @param file `-` is stdin */
 export async function databaseImport(
@@ -52,7 +68,7 @@ export async function databaseImport(
   using progress = new TransferProgress(context.stderr, 'importing', size);
   const target = { ...targetOf(options, context), notify: progress.say };
   const source = (async function* (): AsyncGenerator<Buffer, void> {
-    for await (const chunk of bytes) {
+    for await (const chunk of bytes ?? []) {
       progress.bytes += chunk.length;
       yield chunk;
     }
@@ -63,9 +79,15 @@ export async function databaseImport(
       progress.end();
       return server.compare(loaded, (table) => progress.say(`comparing ${printable(table)}`));
     });
-  const { replace, dryRun, database, allowNoPrimaryKey } = options;
-  const request = { source, name, compare, replace, dryRun, database, allowNoPrimaryKey };
-  const run = (): Promise<ImportResult> => importDatabase(client, request, target);
+  const { replace, dryRun, database, allowNoPrimaryKey, keepSettings } = options;
+  const check: ImportRequest['check'] = server && ((own) => server.checkSettings(own, keepSettings === true));
+  const request = { source, name, check, compare, replace, dryRun, database, allowNoPrimaryKey };
+  const onBytes = (count: number): void => void (progress.bytes += count);
+  const run = async (): Promise<ImportResult> =>
+    bytes === undefined
+      ? ((await importInitialData(client, { replace, dryRun, allowNoPrimaryKey, onBytes }, target)) ??
+        NOTHING_IMPORTED)
+      : importDatabase(client, request, target);
   const imported = await (closes ? inMaintenance(run, client, target) : run());
   const ms = performance.now() - began;
   progress.end();
@@ -177,9 +199,16 @@ async function resume(
 
 function openInput(
   file: string | undefined,
-  { from }: ImportOptions,
+  { from, initialData, database }: ImportOptions,
   context: CommandContext,
 ): Promise<Input> {
+  if (initialData === true) {
+    if ((file ?? from ?? database) !== undefined)
+      throw new UserError(
+        '--initial-data takes its files from holdfast.yaml, so it goes with no file, --from or --database',
+      );
+    return Promise.resolve({ name: 'database.initialData', [Symbol.dispose]: () => undefined });
+  }
   if (file !== undefined && from === undefined) return openDump(file, context);
   if (file === undefined && from !== undefined) return openServer(from, context);
   throw new UserError(

@@ -1,11 +1,10 @@
 /** `holdfast up` starts an application on this machine, or applies the file to one that is running. */
 import { basename, join } from 'node:path';
-import { EXIT_FAILED, OperationError } from '../base/errors.ts';
+import { EXIT_FAILED, messageOf, OperationError } from '../base/errors.ts';
 import { shellWord } from '../base/shell-command.ts';
 import { withSmallHeap } from '../base/small-heap.ts';
 import { LocalApp } from '../client/local-app.ts';
 import { describeProblems } from '../client/problems.ts';
-import { isDecided } from '../client/readiness.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { NamedPhasePlan } from '../controller/plan.ts';
 import type { RunningApplication } from '../daemon/local/running-application.ts';
@@ -21,6 +20,7 @@ import { Progress } from './display/progress.ts';
 import { painter, type Paint } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
 import type { AppStatus } from '../controller/control.ts';
+import { followFirstStart } from './display/follow-first-start.ts';
 
 export interface UpOptions extends CommonOptions {
   readonly detach?: boolean;
@@ -62,13 +62,14 @@ async function foreground(running: RunningApplication, call: UpCall): Promise<nu
   const over = new AbortController();
   void running.ended.then(() => over.abort());
   const quit = AbortSignal.any([over.signal, context.interrupted]);
-  await follow(() => Promise.resolve(running.status()), {
-    progress,
-    until: isDecided,
-    quit,
-    pace: local.pace,
-    target: targetOf(options, context),
-  });
+  const target = targetOf(options, context);
+  await followFirstStart(
+    (until) =>
+      follow(() => Promise.resolve(running.status()), { progress, until, quit, pace: local.pace, target }),
+    target,
+    context,
+    // This process is the controller, so it goes on after a failed import as after any other failure.
+  ).catch((error: unknown) => print(context, messageOf(error), 'stderr'));
   forget();
   const status = running.status();
   if (!quit.aborted && status !== undefined) {
@@ -119,12 +120,15 @@ function followUp(
     gone = context.interrupted,
   }: { readonly release?: string | undefined; readonly gone?: AbortSignal },
 ): Promise<AppStatus | undefined> {
-  const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]);
-  const progress = new Progress(context.stderr);
-  return followRelease(
-    poll,
-    { progress, until: isDecided, quit, pace: local.pace, target: targetOf(options, context) },
-    release,
+  const target = targetOf(options, context);
+  return followFirstStart(
+    (until) => {
+      const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]);
+      const progress = new Progress(context.stderr);
+      return followRelease(poll, { progress, until, quit, pace: local.pace, target }, release);
+    },
+    target,
+    context,
   );
 }
 

@@ -118,7 +118,10 @@ export interface DatabaseClient {
   migrationFiles(): Promise<MigrationSet | undefined>;
   /** Makes the controller compare the migrations with the database again, and apply those that are pending. */
   rerunMigrations(): Promise<void>;
-  /** Holds or releases `migrations.run` where it cannot see the hold in a restored database, which is on a cluster. */
+  /**
+   * Holds or releases `migrations.run` where it cannot see the hold in a restored database, which is on a cluster. Either ends
+   * the wait for the initial data.
+   */
   holdMigrationCommand(reason: string | undefined): Promise<void>;
   passwords(topology: string): Promise<PasswordRotation>;
   /** Replaces the record that a single server's data is checked against at startup. */

@@ -134,3 +134,11 @@ export function siteDefinition(target: Target): Promise<App> {
     cluster: async () => (await import('./kubernetes/restore/rebuild.ts')).appToDeploy(target),
   });
 }
+
+/** Returns the application as the user's own files describe it. Only they may name a file of this machine, and an App's spec may not. */
+export function loadOwnFile(target: Target): Promise<{ readonly app: App; readonly folder: string }> {
+  return onPlatform<ReturnType<typeof loadOwnFile>>(target, {
+    machine: async () => (await import('../app/load.ts')).loadApp(target.app, target.cwd),
+    cluster: async () => (await import('./kubernetes/deploy/cluster-file.ts')).loadClusterFile(target),
+  });
+}

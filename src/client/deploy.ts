@@ -30,6 +30,10 @@ import { warnOfBalancer } from './kubernetes/doctor/balancer-check.ts';
 import { requireVolumes } from './kubernetes/doctor/volume-checks.ts';
 import { checkSecrets } from './kubernetes/deploy/check-secrets.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
+import { initialDataHold } from './kubernetes/deploy/new-database.ts';
+import { AWAITS_INITIAL_DATA } from '../database/migration-hold.ts';
+import { initialDataAdvice } from './initial-data-advice.ts';
+import { targetFlags } from './problems.ts';
 
 export interface DeployRequest {
   readonly createNamespace?: boolean;
@@ -178,7 +182,8 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const deployed = await deployedSpec(cluster, file);
   const { ref, spec, files } = await bundleOf(withDeployedAdditions(file, deployed), namespace);
   await warnOfOtherVersions({ client, ref }, target);
-  const application = { ref, spec, force: request.force === true, hold: request.restore?.hold };
+  const hold = await holdFor(file, { client, ref }, request, target);
+  const application = { ref, spec, force: request.force === true, hold };
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
   for (const upload of files) await uploadFiles(client, upload);
@@ -194,6 +199,20 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
     hasSmokeRequests: file.app.smoke.length > 0,
     store: isBucket(file.app.backup?.to ?? '') ? store : undefined,
   };
+}
+
+async function holdFor(
+  { app }: ClusterFile,
+  cluster: Parameters<typeof initialDataHold>[1],
+  { restore, wait }: DeployRequest,
+  target: Target,
+): Promise<string | undefined> {
+  const hold = restore === undefined ? await initialDataHold(app, cluster) : restore.hold;
+  if (hold === AWAITS_INITIAL_DATA && wait === false)
+    target.notify(
+      `warning: no service starts until you run: holdfast database import --initial-data${targetFlags(target)}`,
+    );
+  return hold;
 }
 
 export interface AppDiff {
@@ -232,6 +251,7 @@ export async function renderApp(
   const file = await loadWithNotes(target);
   requireImages(file, target);
   const bundle = await bundleOf(file, namespace);
+  for (const note of initialDataAdvice(file.app)) target.notify(`warning: ${note}`);
   if (objects === true)
     return renderedObjects(appFromData(bundle.spec), { namespace, images: defaultImages(target.env) });
   if (bundle.files.some(({ kind }) => kind === 'Secret'))

@@ -17,6 +17,7 @@ import { EXPORT_HEADER, exportedChart, type ChartFiles } from './kubernetes/expo
 import { readDeployed, type Deployed } from './kubernetes/export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
+import { initialDataAdvice } from './initial-data-advice.ts';
 
 const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 
@@ -51,7 +52,8 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   refuseSecrets({ spec, mounted, uploads: bundle.files });
   const folder = resolve(target.cwd, request.folder);
   await writeChart(folder, exportedChart(await readChart(APP_CHART), bundle, holdfast));
-  for (const note of [...notesForCluster(file.app), ...notes]) target.notify(`warning: ${note}`);
+  for (const note of [...notesForCluster(file.app), ...initialDataAdvice(file.app), ...notes])
+    target.notify(`warning: ${note}`);
   for (const path of new Set(mounted.map(({ file: named }) => named)))
     target.notify(
       `warning: the chart contains ${path} unencrypted; commit it only if that file has no secret`,

@@ -35,3 +35,10 @@ export function holdReason(time: string, files: readonly string[] = []): string 
 export function isHoldReason(problem: string): boolean {
   return problem.includes('holdfast migrate resume');
 }
+
+/**
+ * The hold of a new database, which keeps migrations and instances from it. Only a client has the files, so it imports them and
+ * then ends the hold. It begins before the database exists, so it is kept outside of it.
+ */
+export const AWAITS_INITIAL_DATA =
+  'wait until database.initialData is imported. If no command is doing that: holdfast database import --initial-data';

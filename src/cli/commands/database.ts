@@ -87,7 +87,7 @@ function addData(add: AddCommand): void {
   );
   add<ImportOptions>(
     'import [file]',
-    'import a dump (plain, gzip or zstd, and - for stdin) or a running database, completely or not at all',
+    'import a dump (plain, gzip, zstd or xz, and - for stdin) or a running database, completely or not at all',
     async (c, o, [file]) => (await import('../database-import.ts')).databaseImport(file, o, c),
     {
       examples: [
@@ -101,6 +101,8 @@ function addData(add: AddCommand): void {
       '--from <url>',
       'copy a running MariaDB or MySQL, and compare the rows; the password is asked for, or in HOLDFAST_SOURCE_PASSWORD',
     )
+    .option('--initial-data', 'import the files of database.initialData, as the first up or deploy does')
+    .option('--keep-settings', "with --from: go on although the source's time zone or sql_mode differs")
     .option(
       '--dry-run',
       'load and check everything, list what --replace would drop, and keep the database as it is',

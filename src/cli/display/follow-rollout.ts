@@ -12,6 +12,7 @@ import { printBackupWarnings } from './backup-warnings.ts';
 import { print, printJson } from './output.ts';
 import { Progress } from './progress.ts';
 import { painter } from './render-status.ts';
+import { followFirstStart } from './follow-first-start.ts';
 
 export interface FollowOptions extends CommonOptions {
   /** False returns as soon as the change has been submitted. */
@@ -30,7 +31,7 @@ export async function followRollout(
   context: CommandContext,
 ): Promise<number> {
   const { name, generation, pace } = rollout;
-  const limit = AbortSignal.timeout(durationOf('--timeout', options.timeout));
+  const timeout = durationOf('--timeout', options.timeout);
   if (!options.wait) {
     if (options.json === true) printJson(context, { name, generation });
     return 0;
@@ -45,12 +46,15 @@ export async function followRollout(
     if (status !== undefined) clearTimeout(reminder);
     return status;
   };
-  const quit = AbortSignal.any([limit, context.interrupted]);
+  const target = targetOf(options, context);
   try {
-    const status = await followRelease(
-      poll,
-      { progress, until: isDecided, quit, pace, target: targetOf(options, context) },
-      rollout.release,
+    const status = await followFirstStart(
+      (until) => {
+        const quit = AbortSignal.any([AbortSignal.timeout(timeout), context.interrupted]);
+        return followRelease(poll, { progress, until, quit, pace, target }, rollout.release);
+      },
+      target,
+      context,
     );
     const code = report(status && (await settleBackup(status, options, context)), options, context);
     if (code !== 0 && status !== undefined)

@@ -1,6 +1,7 @@
 /** Decides whether `down` may delete an App, which must lose no data and must not fight another tool. Pure. */
 import type { KubeObject, ObjectMeta } from '../../kube/kube-object.ts';
 import { ANNOTATIONS } from '../../platform/kubernetes/objects/names.ts';
+import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';
 
 /** The labels and annotations by which GitOps tools mark what they would create again. */
 const GITOPS_MARKS = {
@@ -51,6 +52,8 @@ export function otherOwner(app: ObjectMeta): string | undefined {
 function restoreState({ name, annotations = {} }: ObjectMeta): string | undefined {
   if (ANNOTATIONS.copyOf in annotations)
     return `${name} is a staging copy, and a new App would not know that it must leave the original's backups alone. To discard the copy, delete its namespace`;
+  if (annotations[ANNOTATIONS.hold] === AWAITS_INITIAL_DATA)
+    return `the database of ${name} still waits for its initial data, and the next deploy would start without it. Finish the deployment, or give up that data with holdfast migrate resume, first`;
   if (ANNOTATIONS.hold in annotations)
     return `a restore has put the migrations of ${name} on hold, and the next deploy would run them. Finish the restore, or run holdfast migrate resume, first`;
   return undefined;

@@ -22,6 +22,7 @@ import { directAccess } from '../database/direct-access.ts';
 import { userOfLogin } from '../database/login.ts';
 import type { SqlAccess } from '../database/sql-access.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
+import { endInitialDataHold } from '../../platform/machine/database/initial-data-hold.ts';
 
 export function machineDatabase(
   { state }: AppFolder,
@@ -44,7 +45,7 @@ export function machineDatabase(
       );
     },
     rerunMigrations,
-    holdMigrationCommand: () => Promise.resolve(),
+    holdMigrationCommand: () => endInitialDataHold(state),
     passwords: async (topology) => {
       const { MachinePasswords } = await import('./passwords.ts');
       return new MachinePasswords({ state, topology, signal: target.interrupted });

@@ -44,6 +44,7 @@ import { lockMachine } from './locked-machine.ts';
 import { secretsIn } from './secrets.ts';
 import { stopOnMachine } from './stop.ts';
 import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
+import { endInitialDataHold } from '../../platform/machine/database/initial-data-hold.ts';
 
 interface Destination extends AppFolder {
   readonly isRunning: boolean;
@@ -141,6 +142,7 @@ function changesOf(
       if (!isCopy && saved !== null) await writeSettings(state, saved);
       await moveAside([ledgerFiles(state).checkpoints, state.databaseLease, state.databaseRecord], aside);
       await mkdir(state.database, { recursive: true, mode: 0o700 });
+      await endInitialDataHold(state);
       await rename(data, serverPaths(state.database).data);
       return restored;
     },

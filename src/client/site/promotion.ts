@@ -27,6 +27,7 @@ import { needsHold } from '../backup/restore.ts';
 import { connect, connectRebuild } from '../connect.ts';
 import { promotionBlockers } from './blockers.ts';
 import { inspectPrimary, NO_KEY, siteRequest } from './replica.ts';
+import { initialDataOf } from '../../app/initial-data.ts';
 
 export interface PromotionOptions {
   readonly identities: readonly string[];
@@ -185,7 +186,9 @@ async function withMigrationsReset(
   order: PromotionOrder,
   { isHeld, awaits }: Inspection,
 ): Promise<Promoted> {
-  if (site.access.app.migrations === undefined) return follow(site, order);
+  // A site that began as a replica may still have the hold of a new database, which ends here too.
+  const { app } = site.access;
+  if (app.migrations === undefined && initialDataOf(app).length === 0) return follow(site, order);
   const database = await site.client.database();
   // A restore that has not arrived may bring a hold, and a forced promotion is not checked again.
   const mayBeHeld = order.holdsMigrations || isHeld || (order.isForced && awaits === 'restore');

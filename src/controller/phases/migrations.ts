@@ -7,6 +7,7 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
 import { servingOf } from '../../release/serving.ts';
 import type { AdmitStep } from '../../release/state.ts';
+import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
@@ -15,6 +16,7 @@ import type { AdmitStep } from '../../release/state.ts';
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
   const set = desired.latest.migrationSet;
+  if (observed.migrations.progress === AWAITS_INITIAL_DATA) return awaitInitialData(input);
   // A new controller learns only from a run that the refused version's migrations are applied.
   const isUnknown = set !== undefined && observed.migrations.state === 'unknown';
   if (desired.refused !== undefined && !isUnknown) return { steps: [], waiting: [] };
@@ -22,6 +24,11 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   return contract === undefined ? admit(input) : wait(contract);
+}
+
+/** A client imports the data as soon as it sees this reason. */
+function awaitInitialData(input: PhaseInput): PhasePlan<never> {
+  return wait(isDatabaseReady(input) ? AWAITS_INITIAL_DATA : 'wait for the database');
 }
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
@@ -92,10 +99,14 @@ function wait(reason: string): PhasePlan<never> {
   return { steps: [], waiting: [{ part: 'migrations', reason }] };
 }
 
+function isDatabaseReady({ observed: { database } }: PhaseInput): boolean {
+  return database.state === 'ready' && database.hasNewSettings !== true;
+}
+
 /** Returns the reason why the set cannot be run yet. */
 function blockerOf(set: string, input: PhaseInput): string | undefined {
-  const { migrations, database } = input.observed;
-  if (database.state !== 'ready' || database.hasNewSettings === true) return 'wait for the database';
+  const { migrations } = input.observed;
+  if (!isDatabaseReady(input)) return 'wait for the database';
   if (migrations.set === set) return undefined;
   // An idle application's active version has never run here, so it has no contract to wait for.
   if (migrations.state !== 'running')

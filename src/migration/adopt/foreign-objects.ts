@@ -21,14 +21,21 @@ export async function readObjectNames(connection: Connection, database: string):
   return rows.map((row) => String(row['object'])).toSorted();
 }
 
-/** Returns the objects that belong to other applications, or none if nothing was recorded. */
+/** The reason of objects from start-up scripts. No migration has created them either, but they are the application's to change. */
+export const INITIAL_DATA = 'database.initialData';
+
+/**
+ * Returns the objects that belong to other applications, or none if nothing was recorded.
+ * @param except leaves out those with this reason
+ */
 export async function readForeignObjects(
   connection: Connection,
   database: string,
+  except?: string,
 ): Promise<ReadonlySet<string>> {
   try {
-    const [rows] = await connection.query<RowDataPacket[]>(`SELECT object FROM ${tableIn(database)}`);
-    return new Set(rows.map((row) => String(row['object'])));
+    const [rows] = await connection.query<RowDataPacket[]>(`SELECT object, reason FROM ${tableIn(database)}`);
+    return new Set(rows.filter(({ reason }) => reason !== except).map((row) => String(row['object'])));
   } catch (error) {
     if (lacksTable(error)) return new Set();
     throw error;

@@ -17,11 +17,12 @@ const UTF8_MARK_BYTES = 3;
 /** A zstd file starts with a frame, or with a skippable frame as pzstd writes them. */
 const ZSTD = /^(?:28b52ffd|5.2a4d18)/;
 
+const XZ = 'fd377a585a00';
+
 /** Other formats by their first bytes in hex, with the command that unpacks them. One without a command has no SQL for MariaDB. */
 const OTHER_FORMATS: readonly (readonly [magic: RegExp, name: string, command?: string])[] = [
   [/^504b0304/, 'a zip file', 'unzip -p'],
   [/^425a68/, 'a bzip2 file', 'bzip2 -dc'],
-  [/^fd377a585a00/, 'an xz file', 'xz -dc'],
   [/^04224d18/, 'an lz4 file', 'lz4 -dc'],
   [/^377abcaf271c/, 'a 7z file', '7z x -so'],
   [/^526172211a07/, 'a RAR file', 'unrar p -inul'],
@@ -58,7 +59,8 @@ export async function* dumpText(
 async function decompressed(reader: ByteReader, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
   const magic = (await reader.peek(MAGIC_BYTES)).toString('hex');
   if (magic.startsWith('1f8b')) return through(reader.rest(), createGunzip(OPTIONS));
-  if (ZSTD.test(magic)) return throughZstd(reader.rest(), signal);
+  if (ZSTD.test(magic)) return throughProgram('zstd', reader.rest(), signal);
+  if (magic === XZ) return throughProgram('xz', reader.rest(), signal);
   return reader.rest();
 }
 
@@ -79,24 +81,25 @@ function through(source: AsyncIterable<Buffer>, transform: Transform): AsyncIter
   return pipeline(Readable.from(source, { objectMode: false }), transform, () => undefined);
 }
 
-/** Node.js decompresses only one frame, but parallel compressors write many, and so does `cat`. So this runs the program. */
-async function* throughZstd(
+/** Node.js lacks xz. Of zstd it decompresses only one frame, but parallel compressors write many, and so does `cat`. So this runs the program. */
+async function* throughProgram(
+  name: 'zstd' | 'xz',
   source: AsyncIterable<Buffer>,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer, void> {
-  const zstd = spawn(requireProgram('zstd', process.env['PATH'] ?? ''), ['-dcq'], { signal });
-  const ended = Promise.all([once(zstd, 'close'), text(zstd.stderr)]);
+  const child = spawn(requireProgram(name, process.env['PATH'] ?? ''), ['-dc'], { signal });
+  const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
   ended.catch(() => undefined);
   const input = Readable.from(source, { objectMode: false });
-  input.on('error', (error) => zstd.stdout.destroy(error));
-  // If zstd stops reading, its exit code says why.
-  input.pipe(zstd.stdin).on('error', () => undefined);
+  input.on('error', (error) => child.stdout.destroy(error));
+  // If it stops reading, its exit code says why.
+  input.pipe(child.stdin).on('error', () => undefined);
   // Output that nobody reads would keep the process from exiting.
-  signal.addEventListener('abort', () => [input, zstd.stdout].forEach((stream) => stream.destroy()));
-  yield* zstd.stdout as AsyncIterable<Buffer>;
+  signal.addEventListener('abort', () => [input, child.stdout].forEach((stream) => stream.destroy()));
+  yield* child.stdout as AsyncIterable<Buffer>;
   const [, complaint] = await ended;
-  if (zstd.exitCode === null) throw new OperationError(`zstd was stopped by ${zstd.signalCode}`);
-  if (zstd.exitCode !== 0) throw damaged(complaint.replace(/^.*stdin\S*\s*:?/, '').trim());
+  if (child.exitCode === null) throw new OperationError(`${name} was stopped by ${child.signalCode}`);
+  if (child.exitCode !== 0) throw damaged(complaint.replace(/^.*stdin\S*\s*:?/, '').trim());
 }
 
 function damaged(reason: string): DumpProblem {

@@ -18,7 +18,7 @@ import { dumpText } from './decompress.ts';
 import { DumpProblem } from './dump-problem.ts';
 import { contentOf, requireWholeDump, tableWarnings } from './import-checks.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';
-import { loadDump } from './load-dump.ts';
+import { loadDump, type Loaded, type LoadOptions } from './load-dump.ts';
 import { stagingAdvice } from './staging-advice.ts';
 import {
   defaultCollation,
@@ -32,11 +32,18 @@ import {
 } from './stored-objects.ts';
 import { removeSchemas, schemasOf, settle, switchTables, type Schemas } from './switch-schemas.ts';
 import { LEASE_TABLES } from './translator.ts';
+import { loadScripts, type Script } from './load-scripts.ts';
+import {
+  INITIAL_DATA,
+  prepareForeignObjects,
+  readObjectNames,
+  writeForeignObjects,
+} from '../adopt/foreign-objects.ts';
 
 export interface ImportOptions {
   readonly url: string;
-  /** The file's bytes, compressed or not. */
-  readonly source: AsyncIterable<Buffer>;
+  /** The file's bytes, compressed or not, or start-up scripts. */
+  readonly source: AsyncIterable<Buffer> | { readonly scripts: readonly Script[] };
   /** What messages call the file. */
   readonly name: string;
   /** Whether the database may have content, which the dump then replaces. */
@@ -44,8 +51,12 @@ export interface ImportOptions {
   /** The database to take from a dump that has several. */
   readonly database?: string | undefined;
   readonly allowNoPrimaryKey?: boolean | undefined;
+  /** Unless the dump has a history, all migration files are to run on top of it, as after `migrate baseline none`. */
+  readonly precedesMigrations?: boolean | undefined;
   /** Loads and checks the dump, and then removes it again. */
   readonly dryRun?: boolean | undefined;
+  /** Throws if the application's server does not suit the source. Nothing has been loaded by then. */
+  readonly check?: ((own: Omit<DatabaseTarget, 'cut'>) => Promise<void>) | undefined;
   /** Compares the loaded tables with a running source, and throws if they differ. There is no file then, so errors name no line. */
   readonly compare?: ((loaded: Omit<DatabaseTarget, 'cut'>) => Promise<void>) | undefined;
   /** Stops the import, which then removes what it has loaded. */
@@ -68,6 +79,9 @@ export interface ImportReport {
   /** What was changed or left out, and warnings. */
   readonly notes: readonly string[];
 }
+
+/** The database has content, which may not be replaced. */
+export class NotEmpty extends UserError {}
 
 /** How long to wait for a migrator, and after a failure for the server to return, in ms. */
 const LOCK_WAIT = 600_000;
@@ -97,11 +111,13 @@ class Import {
   readonly #note = (text: string): void => void this.#notes.add(text);
   #stage: 'checking' | 'loading' | 'switching' | 'done' = 'checking';
   #isInPlace = false;
+  /** What messages call the file that is being read. */
+  #file: string;
   #loaded: Omit<ImportReport, 'notes' | 'dropped'> | undefined;
   #dropped: readonly string[] = [];
 
   constructor(options: ImportOptions) {
-    this.#options = options;
+    [this.#options, this.#file] = [options, options.name];
   }
 
   async run(): Promise<ImportReport> {
@@ -144,6 +160,7 @@ class Import {
 
   async #import(locked: Locked): Promise<void> {
     const { session, schemas } = locked;
+    await this.#options.check?.(locked);
     const { state } = await settle(session, schemas);
     await removeSchemas(session, schemas);
     const text = `an interrupted import has been ${state === 'switched' ? 'completed' : 'undone'}`;
@@ -190,7 +207,7 @@ class Import {
     await session.run(`USE ${quotedName(schemas.database)}`);
     const content = await contentOf(session, schemas.database);
     if (content.length === 0 || this.#options.replace === true) return content;
-    throw new UserError(
+    throw new NotEmpty(
       content.includes(PLAN_TABLE)
         ? `${database} has what an interrupted import left. Add --replace to drop all of it first`
         : `${database} is not empty: it has ${printable(listed(content))}. ` +
@@ -234,35 +251,53 @@ class Import {
     const { source, signal, database: requested, allowNoPrimaryKey = false } = this.#options;
     const schema = this.#loadedSchema(schemas);
     const topology = isCluster ? 'galera' : await readOwnTopology(connection);
-    const { rows, events, hasDatabaseDefaults } = await loadDump(session, {
-      text: dumpText(source, this.#note),
+    const settings = {
       signal,
       database: schemas.database,
       schema,
       requested: requested === undefined ? undefined : toBytes(requested),
       needsInnodb: topology !== undefined,
       note: this.#note,
-    });
+    };
+    const { rows, events, hasDatabaseDefaults } = await this.#read(session, settings);
     // A ledger that is found in place is the application's own.
     const tables = (await tableNames(session, schema)).filter(
       (name) => !this.#isInPlace || !ledgerTables.includes(name),
     );
-    requireWholeDump(tables);
+    if (tables.length > 0 || !('scripts' in source)) requireWholeDump(tables);
     const loaded = { connection, database: toText(schema) };
     // Holdfast's own dump names any unusual default, and its journal has a fingerprint of it.
     if (!hasDatabaseDefaults && !tables.includes(journalTable))
       await adoptTableCollation(session, schema, { hasEvents: events.length > 0, note: this.#note });
     if (topology !== undefined)
       (await tableWarnings(loaded, topology, allowNoPrimaryKey)).forEach(this.#note);
-    const foreign = (await findForeignTables(connection, loaded.database)).length > 0 ? 'other' : 'none';
     this.#loaded = {
       database,
       tables: tables.filter((name) => !ownTables.includes(name) && name !== PLAN_TABLE).length,
       rows,
-      history: tables.includes(journalTable) ? 'holdfast' : foreign,
+      history: await this.#history(loaded, tables, events),
       hasLedger: tables.includes(itemTable),
     };
     return events;
+  }
+
+  async #history(
+    loaded: Pick<DatabaseTarget, 'connection' | 'database'>,
+    tables: readonly string[],
+    events: readonly StoredObject[],
+  ): Promise<ImportReport['history']> {
+    if (tables.includes(journalTable)) return 'holdfast';
+    if ((await findForeignTables(loaded.connection, loaded.database)).length > 0) return 'other';
+    if (this.#options.precedesMigrations !== true) return 'none';
+    await markAsBase(loaded, events);
+    return 'holdfast';
+  }
+
+  #read(session: ByteSession, settings: Omit<LoadOptions, 'text'>): Promise<Loaded> {
+    const { source, name } = this.#options;
+    return 'scripts' in source
+      ? loadScripts(session, source.scripts, settings, (file) => (this.#file = file ?? name))
+      : loadDump(session, { ...settings, text: dumpText(source, this.#note) });
   }
 
   /** @returns the server's error if the switch had to be undone */
@@ -275,7 +310,8 @@ class Import {
   }
 
   #explained(error: unknown, isClean: boolean): Error {
-    const { name, signal, compare } = this.#options;
+    const { signal, compare } = this.#options;
+    const name = this.#file;
     const isDamaged = this.#isInPlace || this.#stage === 'switching';
     const left = isDamaged
       ? 'The database may be incomplete. Run the import again, which repairs that first.'
@@ -290,6 +326,23 @@ class Import {
       ? error
       : new OperationError(`${messageOf(error)}${this.#stage === 'checking' ? '' : state}`);
   }
+}
+
+/** The record is switched in together with the tables, so an interruption cannot separate them. */
+async function markAsBase(
+  { connection, database }: Pick<DatabaseTarget, 'connection' | 'database'>,
+  events: readonly StoredObject[],
+): Promise<void> {
+  const objects = [
+    ...(await readObjectNames(connection, database)),
+    ...events.map(({ name }) => `event ${toText(name)}`),
+  ];
+  await prepareForeignObjects(connection, database);
+  await writeForeignObjects(connection, database, {
+    objects,
+    by: 'Holdfast',
+    reason: INITIAL_DATA,
+  });
 }
 
 /**

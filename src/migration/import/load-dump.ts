@@ -51,7 +51,9 @@ export async function loadDump(session: ByteSession, options: LoadOptions): Prom
   await session.run(
     'SET sql_mode = DEFAULT, autocommit = 0 /*M!101100 , system_versioning_insert_history = 1 */',
   );
-  const statements = splitDump(text, Number(packet));
+  // A script relies on the server's defaults, such as cascading deletes.
+  if (options.script !== undefined) await session.run('SET foreign_key_checks = 1');
+  const statements = splitDump(text, Number(packet), options.script !== undefined);
   let running = Promise.resolve();
   try {
     for (;;) {

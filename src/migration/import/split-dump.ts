@@ -24,15 +24,17 @@ const SOURCE = /(?:source|system|connect|tee|pager|edit)[ \t]/iy;
 
 /**
  * @param longest the size in bytes above which a statement is rejected, which bounds the memory
+ * @param isScript the last statement may lack its delimiter, which in a dump means that it is cut off
  * @throws DumpProblem
  */
 export async function* splitDump(
   chunks: AsyncIterable<string> | Iterable<string>,
   longest: number,
+  isScript = false,
 ): AsyncGenerator<DumpStatement, void> {
   const splitter = new Splitter(longest);
   for await (const chunk of chunks) yield* splitter.push(chunk);
-  yield* splitter.end();
+  yield* splitter.end(isScript);
 }
 
 class Splitter {
@@ -56,8 +58,12 @@ class Splitter {
     this.#scanAt = this.#text.length * 2;
   }
 
-  *end(): Generator<DumpStatement, void> {
+  *end(isScript: boolean): Generator<DumpStatement, void> {
     yield* this.#statements(true);
+    if (isScript && this.#text !== '') {
+      this.#text += `\n${this.#delimiter}`;
+      yield* this.#statements(true);
+    }
     if (this.#text === '') return;
     throw new DumpProblem(
       `the file ends inside this statement, so it is probably cut off. Copy or create it again, or add the missing ${this.#delimiter}`,

@@ -20,6 +20,7 @@ import {
 import type { DumpStatement } from './split-dump.ts';
 import { edited, listItems, replacing, shapeOf, wordsOf, type Edit, type Word } from './sql-words.ts';
 import { stagingAdvice } from './staging-advice.ts';
+import type { ScriptDatabases } from './script-databases.ts';
 
 /**
  * Global settings and GTID positions belong to the old server. Without the binary log the replicas would miss the import,
@@ -38,6 +39,8 @@ export interface TranslatorOptions {
   readonly schema: string;
   /** The database to take from a dump that has several. */
   readonly requested?: string | undefined;
+  /** Given for a start-up script, which begins in the application's database. */
+  readonly script?: ScriptDatabases | undefined;
   readonly collations: ReadonlySet<string>;
   /** Whether the server replicates, so that every table must use InnoDB. */
   readonly needsInnodb: boolean;
@@ -103,14 +106,15 @@ export class Translator {
   /** Whether the dump has named the database's default character set or collation. */
   hasDatabaseDefaults = false;
   readonly #options: TranslatorOptions;
-  readonly #databases: DumpDatabases;
+  readonly #databases: DumpDatabases | ScriptDatabases;
   readonly #ending = new DumpEnding();
-  readonly #objects = new Set<string>();
+  readonly #objects: Set<string>;
   #isFromMysql8 = false;
 
   constructor(options: TranslatorOptions) {
     this.#options = options;
-    this.#databases = new DumpDatabases(options.requested);
+    this.#objects = options.script?.objects ?? new Set();
+    this.#databases = options.script?.begin() ?? new DumpDatabases(options.requested);
   }
 
   /**
@@ -136,11 +140,8 @@ export class Translator {
   }
 
   #statement(parsed: Parsed): Translation | undefined {
-    const { verb, type, words, line } = parsed;
-    const shape = shapeOf(words.slice(0, HEAD_WORDS));
-    const [skipped, note] = SKIPPED.find(([pattern]) => pattern.test(shape)) ?? [];
-    if (note !== undefined) this.#options.note(note);
-    if (skipped !== undefined) return undefined;
+    const { verb, type, line } = parsed;
+    if (this.#isSkipped(parsed)) return undefined;
     if (/^(?:ROLLBACK|LOAD)$/.test(verb))
       throw new DumpProblem(
         `${verb} is not supported in a dump. Use one that has its rows as INSERT statements`,
@@ -152,9 +153,17 @@ export class Translator {
     return this.#content(parsed);
   }
 
+  #isSkipped({ words, name, line }: Parsed): boolean {
+    const shape = shapeOf(words.slice(0, HEAD_WORDS));
+    const [skipped, note] = SKIPPED.find(([pattern]) => pattern.test(shape)) ?? [];
+    if (note !== undefined) this.#options.note(note);
+    if (/^DROP (?:DATABASE|SCHEMA) /.test(shape)) this.#options.script?.drop(name, line);
+    return skipped !== undefined;
+  }
+
   /** @throws DumpProblem if the dump is incomplete */
   end(): void {
-    if (!this.#ending.isComplete())
+    if (!this.#ending.isComplete() && this.#options.script === undefined)
       this.#options.note('The file has no ending that shows whether it is complete. Check its last table.');
     this.#databases.requireFound();
   }
@@ -204,8 +213,17 @@ export class Translator {
     // A running sequencer would number entries in tables that are half loaded.
     if (schema === database && ledgerTables.includes(name))
       throw new DumpProblem(`importing a ledger ${stagingAdvice(toText(database))}`, line);
-    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema), name };
+    if (hasRows(verb)) return { kind: 'rows', sql: this.#rows(parsed, source), name };
     return this.#definition(parsed, source);
+  }
+
+  /** A script may fill a table from another one, and name the database there too. */
+  #rows(parsed: Parsed, source: string | undefined): string {
+    const { sql, escapes } = parsed;
+    const { database, schema, script } = this.#options;
+    if (script === undefined || !/\bSELECT\b/i.test(sql)) return withQualifier(parsed, schema);
+    const rename = { from: [source, database], to: schema, objects: script.objects };
+    return edited(sql, qualifierEdits(wordsOf(sql, escapes), rename));
   }
 
   #definition(parsed: Parsed, source: string | undefined): Translation {
@@ -254,6 +272,21 @@ export class Translator {
     const { collations, note } = this.#options;
     return collationEdits(words, collations, (from, to) => note(`MySQL's collation ${from} became ${to}.`));
   }
+}
+
+/** Returns the databases in which a script creates tables. @param database the one in which it begins */
+export async function databasesWithTables(
+  statements: AsyncIterable<DumpStatement>,
+  database: string,
+): Promise<Set<string>> {
+  const found = new Set<string>();
+  for await (const statement of statements) {
+    if (statement.isComment) continue;
+    const { verb, type, qualifier, name } = parse(statement);
+    if (verb === 'USE') database = name;
+    if (verb === 'CREATE' && type === 'TABLE') found.add(qualifier ?? database);
+  }
+  return found;
 }
 
 function hasRows(verb: string): boolean {

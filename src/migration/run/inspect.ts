@@ -19,6 +19,7 @@ import type { ShadowSettings } from '../shadow/perform-dry-run.ts';
 import { predict, type Prediction } from '../shadow/prediction.ts';
 import { changesElsewhere, definesElsewhere, type TableElsewhere } from '../sql/changes-elsewhere.ts';
 import type { LiveSchema } from './recovery.ts';
+import { INITIAL_DATA, readForeignObjects } from '../adopt/foreign-objects.ts';
 
 /** A database with its journal. */
 export interface JournaledDatabase {
@@ -172,7 +173,9 @@ export async function predictPlan(request: PlanPredictionRequest): Promise<Predi
   if (prediction.kind === 'unknown') return prediction;
   const known = await readExpectedDrift(journaled, live.objects);
   const { steps, drift } = prediction;
-  const problems = changesToForeignObjects(pending, (index) => steps.known(index), known.others);
+  const others =
+    known.others.size === 0 ? known.others : await readForeignObjects(connection, database, INITIAL_DATA);
+  const problems = changesToForeignObjects(pending, (index) => steps.known(index), others);
   if (problems.length > 0) {
     await steps.abandon();
     throw new MigrationRefused(problems);

@@ -52,6 +52,7 @@ import type { Canaries } from '../../scaling/canary/canary.ts';
 import { requireSharedStore, requireSiteKey } from '../../backup/site/spec-checks.ts';
 import { observeBackup } from './observe/observe-backup.ts';
 import { servingOf, type Serving } from '../../release/serving.ts';
+import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -111,6 +112,14 @@ function migrationsOf(app: App): Pick<ClusterResolvedApp, 'migrationSet' | 'star
   return command === undefined
     ? { ...asSite }
     : { migrationSet: commandSetOf(app, command), startsAfterMigrations: true };
+}
+
+/** The wait for the initial data is part of every first deployment, so it is no failure. */
+function heldMigrations(hold: string | undefined, set = ''): Partial<Observation['migrations']> {
+  if (hold === undefined) return {};
+  return hold === AWAITS_INITIAL_DATA
+    ? { state: 'running', set, progress: hold }
+    : { state: 'held', set, problem: hold };
 }
 
 export class ClusterPlatform {
@@ -193,9 +202,7 @@ export class ClusterPlatform {
       computed: this.#input.computed,
     });
     const key = `${this.#namespace}/${this.#name}`;
-    const problem = this.#hold;
-    const held =
-      problem === undefined ? {} : ({ state: 'held', set: desired.migrationSet ?? '', problem } as const);
+    const held = heldMigrations(this.#hold, desired.migrationSet);
     const refused = refusedPods(view, object, now());
     return {
       ...observed,

@@ -35,6 +35,11 @@ import { TableFiles } from './routing/table-files.ts';
 import { ownerOfProcess } from './processes/process-owner.ts';
 import { changedCode } from './instances/changed-code.ts';
 import { resolveSource } from './instances/environment.ts';
+import {
+  beginInitialDataHold,
+  endInitialDataHold,
+  observeInitialDataHold,
+} from './database/initial-data-hold.ts';
 
 export interface MachinePlatformOptions {
   /** The folder of `holdfast.yaml`, where instances run. */
@@ -160,6 +165,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     const now = Date.now();
     const current = active ?? desired;
     this.#app = current.app;
+    // A replica site gets its data from the archive.
+    if (current.serving?.idle !== undefined) await endInitialDataHold(this.#context.state);
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
     const handoffs = this.#sessions.activity();
     const seen = this.#instances.observe(activeServices(current, accepted));
@@ -181,7 +188,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
         stopped: await this.#backup.stoppedServices(desired.backup),
       }),
       database: await this.#database.observe(desired.database),
-      migrations: this.#migrations.observe(desired),
+      migrations:
+        observeInitialDataHold(desired.app, this.#context.state) ?? this.#migrations.observe(desired),
       router,
       processors: availableParallelism(),
       handOvers: handoffs,
@@ -200,6 +208,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     if (isJobStep(step)) return this.jobs.apply(step, current);
     switch (step.kind) {
       case 'start-database':
+        await beginInitialDataHold(desired.app, this.#context.state);
         return this.#database.start(step.id);
       case 'apply-settings':
         return this.#database.applySettings(desired.database);

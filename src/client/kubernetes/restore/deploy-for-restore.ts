@@ -14,7 +14,7 @@ import { keepCredentials } from '../../backup/saved-secrets.ts';
 import { deployApp } from '../../deploy.ts';
 import { targetFlags } from '../../problems.ts';
 import { changeApp } from '../app-access.ts';
-import { appSelector } from '../app-pods.ts';
+import { hasDatabaseVolumes } from '../deploy/new-database.ts';
 import type { ClusterApp } from '../connection.ts';
 import { ORIGINAL_ANNOTATION } from '../deploy/as-copy.ts';
 import { loadClusterFile } from '../deploy/cluster-file.ts';
@@ -91,12 +91,6 @@ async function copyMigrations({ cluster: { client, ref }, app, original }: Desti
   const name = app.migrations?.configMap;
   const found = name && (await client.get(RESOURCE_TYPES.ConfigMap, { namespace: original, name }));
   if (found) await uploadFiles(client, { ...found, metadata: { namespace: ref.namespace, name } });
-}
-
-async function hasDatabaseVolumes({ client, ref }: ClusterApp): Promise<boolean> {
-  return (
-    (await client.list(RESOURCE_TYPES.PersistentVolumeClaim, appSelector(ref, 'database'))).items.length > 0
-  );
 }
 
 function requireCopy({ cluster: { ref }, live, copyOf }: Destination, hold: string | undefined): void {

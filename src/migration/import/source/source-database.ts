@@ -24,6 +24,7 @@ import {
   selectRows,
   type CopiedTable,
 } from './copy-statements.ts';
+import { differingSettings, readSettings, settingsAdvice } from './server-settings.ts';
 
 /** The source waits an hour for a slow import. A comment with a version of MySQL is skipped by MariaDB, and the reverse. */
 const SETTINGS =
@@ -53,6 +54,18 @@ export class SourceDatabase implements Disposable {
   /** Throws like `connect`. */
   static async open(url: string, signal: AbortSignal): Promise<SourceDatabase> {
     return new SourceDatabase(await connect(url, signal));
+  }
+
+  /**
+   * Call it before `dump`. The settings belong to the server, and so to holdfast.yaml, which an import does not edit.
+   * @throws UserError if the application would behave differently on its new server, unless that is accepted
+   */
+  async checkSettings({ connection }: Omit<DatabaseTarget, 'cut'>, isAccepted: boolean): Promise<void> {
+    const [theirs, ours] = await Promise.all([readSettings(this.#text), readSettings(queryable(connection))]);
+    const differences = differingSettings(theirs, ours);
+    if (differences.length === 0) return;
+    if (!isAccepted) throw new UserError(settingsAdvice(differences));
+    this.notes.push(...differences.map(({ text }) => `Warning: ${text}.`));
   }
 
   /** Takes the snapshot when it is first read. @throws UserError if the account cannot see everything */

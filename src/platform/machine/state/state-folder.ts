@@ -38,6 +38,8 @@ export interface StateFolder {
   readonly databaseLease: string;
   /** The last stamp that was seen in the data (data-stamp.ts). */
   readonly databaseRecord: string;
+  /** It exists while a new database waits for `database.initialData`. */
+  readonly initialDataHold: string;
   /** Cached results of migration dry runs. It can be deleted at any time. */
   readonly rehearsals: string;
   /** The compile cache of Node.js services. It can be deleted at any time. */
@@ -74,6 +76,7 @@ export function stateFolder(
     databaseMembers: join(root, 'database-members'),
     databaseLease: join(root, 'database-lease'),
     databaseRecord: join(root, 'database-record.json'),
+    initialDataHold: join(root, 'awaits-initial-data'),
     rehearsals: join(root, 'rehearsals'),
     compiled: join(root, 'compiled'),
     sockets: fits ? inside : short,

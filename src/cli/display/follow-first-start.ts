@@ -1,0 +1,18 @@
+/** Follows a deployment, and imports `database.initialData` when a new database waits for it. */
+import type { Target } from '../../client/app-client.ts';
+import { isDecided } from '../../client/readiness.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { awaitsInitialData } from '../../client/database/awaits-initial-data.ts';
+import type { CommandContext } from '../command.ts';
+
+/** @param follow is called again after an import, which therefore does not count towards its time limit */
+export async function followFirstStart(
+  follow: (until: (status: AppStatus) => boolean) => Promise<AppStatus | undefined>,
+  target: Target,
+  context: CommandContext,
+): Promise<AppStatus | undefined> {
+  const status = await follow((seen) => awaitsInitialData(seen) || isDecided(seen));
+  if (!awaitsInitialData(status) || context.interrupted.aborted) return status;
+  await (await import('../initial-data.ts')).loadInitialData(target, context);
+  return follow(isDecided);
+}

@@ -1,0 +1,30 @@
+/** The import of `database.initialData` during `up` and `deploy`. */
+import { messageOf, OperationError, UserError } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
+import type { Target } from '../client/app-client.ts';
+import { connect } from '../client/connect.ts';
+import { importInitialData } from '../client/database/initial-data.ts';
+import { targetFlags } from '../client/problems.ts';
+import type { CommandContext } from './command.ts';
+import { TransferProgress } from './display/transfer-progress.ts';
+
+/** Everything goes to stderr, so that stdout has only the URL or the status. */
+export async function loadInitialData(given: Target, context: CommandContext): Promise<void> {
+  using progress = new TransferProgress(context.stderr, 'reading the initial data', undefined);
+  const target = { ...given, notify: progress.say };
+  const onBytes = (count: number): void => void (progress.bytes += count);
+  const result = await importInitialData(await connect(target), { onBytes }, target).catch(
+    (cause: unknown) => {
+      const text = `${messageOf(cause)}\nNo service starts without the initial data. To try again, repeat this command, or run: holdfast database import --initial-data${targetFlags(target)}`;
+      throw cause instanceof UserError ? new UserError(text) : new OperationError(text);
+    },
+  );
+  progress.end();
+  if (result === undefined) return;
+  const { tables, rows, notes } = result;
+  given.notify(
+    [`Imported the initial data: ${counted(tables, 'table')} with ${counted(rows, 'row')}.`, ...notes].join(
+      '\n',
+    ),
+  );
+}

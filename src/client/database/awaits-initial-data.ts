@@ -1,0 +1,7 @@
+import type { AppStatus } from '../../controller/control.ts';
+import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';
+
+/** The plan names this wait only once the database is ready, and never on a replica site. */
+export function awaitsInitialData(status: AppStatus | undefined): boolean {
+  return status?.waiting.some(({ reason }) => reason === AWAITS_INITIAL_DATA) === true;
+}

@@ -1,0 +1,11 @@
+import { initialDataOf } from '../app/initial-data.ts';
+import type { App } from '../app/model.ts';
+
+/** Says what to run after an App was installed by a tool that cannot send the files of `database.initialData`. Pure. */
+export function initialDataAdvice(app: App): string[] {
+  if (initialDataOf(app).length === 0) return [];
+  return [
+    'the manifests do not contain database.initialData. After the first installation, and before users come, run this beside holdfast.yaml: ' +
+      'holdfast database import --initial-data --replace --context NAME',
+  ];
+}

@@ -1,0 +1,29 @@
+/** Keeps migrations and instances from a new database until a client has imported `database.initialData`. */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import type { App } from '../../../app/model.ts';
+import { initialDataOf } from '../../../app/initial-data.ts';
+import { writeFileSafely } from '../../../base/files.ts';
+import { AWAITS_INITIAL_DATA } from '../../../database/migration-hold.ts';
+import type { MigrationsObservation } from '../../observation.ts';
+import { hasHadData } from '../backup/database-traces.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+
+/** Call it before a server starts, after which the database no longer looks new. */
+export async function beginInitialDataHold(app: App, state: StateFolder): Promise<void> {
+  if (isNew(app, state)) await writeFileSafely(state.initialDataHold, '');
+}
+
+export function endInitialDataHold(state: StateFolder): Promise<void> {
+  return rm(state.initialDataHold, { force: true });
+}
+
+/** Returns what takes the place of the migrations' own state while the hold stands. */
+export function observeInitialDataHold(app: App, state: StateFolder): MigrationsObservation | undefined {
+  if (!isNew(app, state) && !existsSync(state.initialDataHold)) return undefined;
+  return { state: 'running', applied: 0, pending: 0, progress: AWAITS_INITIAL_DATA };
+}
+
+function isNew(app: App, state: StateFolder): boolean {
+  return initialDataOf(app).length > 0 && !hasHadData(state);
+}
