@@ -40,16 +40,15 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([['default_time_zone', 
 type Option = readonly [name: string, value: string | undefined];
 
 export function translateDatabase(context: ServiceContext): Keys {
-  const { peer, databaseName: name = '', note } = context;
+  const { peer, note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(peer, note);
   const { innodb_buffer_pool_size: pool, port, ...settings } = settingsOf(context);
   const bytes = Number(settingNumber(pool ?? ''));
-  const written = peer.files.find(({ path }) => path === name)?.text?.trim() ?? name;
   return {
     topology: 'single',
     ...defined({
-      name: /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written,
+      name: nameOf(context),
       memory: pool && `${Math.ceil(bytes / 1024 ** 2)}Mi`,
       settings: unlessEmpty(settings),
       hostNames: [...new Set(peer.hosts)],
@@ -58,6 +57,12 @@ export function translateDatabase(context: ServiceContext): Keys {
       initialData: unlessEmpty(scriptsOf(peer).map(({ file }) => file)),
     }),
   };
+}
+
+/** With MARIADB_DATABASE_FILE, the name is the content of a mounted file. */
+function nameOf({ peer, databaseName: name = '' }: ServiceContext): string | undefined {
+  const written = peer.files.find(({ path }) => path === name)?.text?.trim() ?? name;
+  return /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written;
 }
 
 /** The command line overrides the option files, which override the variables. */
