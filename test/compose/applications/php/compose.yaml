@@ -5,6 +5,7 @@ services:
     depends_on: [mysql_db]
   back_office:
     image: localhost/applications/php:1
+    command: php -S 0.0.0.0:80 -t /var/www/html
     ports: ['8081:80']
     environment: { shop.name: corner shop }
   mysql_db:
