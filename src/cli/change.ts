@@ -5,7 +5,7 @@ import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
 import { type Operation, restartOperation, scaleOperation } from '../client/operations.ts';
 import { describeProblems, targetFlags } from '../client/problems.ts';
-import { isDecided, readinessOfParts } from '../client/readiness.ts';
+import { isDecided, readinessOfParts, readinessOfRelease } from '../client/readiness.ts';
 import { usersCutOff } from '../client/users-cut-off.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Status } from '../platform/status.ts';
@@ -87,7 +87,8 @@ async function followChange(
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<AppStatus | undefined> {
-  const progress = new Progress(context.stderr, targetFlags(options), readinessOfParts);
+  const partsOf = counts === undefined ? readinessOfRelease : readinessOfParts;
+  const progress = new Progress(context.stderr, targetFlags(options), partsOf);
   let before = first;
   const poll = async (): Promise<Status | undefined> => {
     const status = await client.status();

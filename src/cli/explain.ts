@@ -45,7 +45,7 @@ export function renderExplanation(found: Explanation, now: number, paint: Paint)
     `${paint('bold', printable(found.key))} ${found.hasSession === false ? 'has no session, and would be' : 'is'} served by ${paint('bold', found.servedBy ?? 'nobody: 503 until an owner is there')}`,
     `  slot     ${found.slot}`,
     `  owner    ${found.owner ?? 'nobody'}, epoch ${found.epoch}`,
-    found.second === undefined ? `  pinned   ${found.pinned ? 'yes' : 'no'}` : `  second   ${found.second}`,
+    found.second === undefined ? `  pinned   ${found.pinned ? 'yes' : 'no'}` : `  backup   ${found.second}`,
     ...(found.keySource === undefined ? [] : [`  key      ${found.keySource}`]),
     `  ${found.reason}`,
     ...found.moves

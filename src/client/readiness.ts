@@ -102,7 +102,7 @@ function hasFailedInstance({ instances }: ServiceStatus): boolean {
 
 /** After a rollback, the instances that leave are not what has failed. */
 function describeWaits(service: ServiceStatus, waits: AppStatus['waiting']): string {
-  const reasons = waits.map(({ reason }) => reason).join('; ') || 'waiting';
+  const reasons = [...new Set(waits.map(({ reason }) => reason))].join('; ') || 'waiting';
   return isAborted(service) ? `its new version is being rolled back: ${reasons}` : reasons;
 }
 
