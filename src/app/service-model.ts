@@ -108,6 +108,16 @@ export interface Build {
   readonly dockerfile?: string;
   readonly target?: string;
   readonly args?: Readonly<Record<string, string>>;
+  /** An image that takes the place of the Dockerfile. */
+  readonly from?: string;
+  /** By their path in the image. */
+  readonly copy?: Readonly<Record<string, CopiedFolder>>;
+}
+
+export interface CopiedFolder {
+  readonly folder: string;
+  readonly owner?: string | undefined;
+  readonly except?: readonly string[] | undefined;
 }
 
 /** A service has a command, an image or both. A key that the file omits is absent, so that it is not part of the revision hash. */

@@ -6,11 +6,20 @@ import dockerignore from '@balena/dockerignore';
 import { UserError } from '../../base/errors.ts';
 import type { Build } from '../service-model.ts';
 
-/** A build with absolute paths. */
-export interface BuildContext {
+/** A folder whose files may get into an image, with absolute paths. */
+export interface ContextFolder {
   readonly context: string;
-  readonly dockerfile: string;
   readonly ignoreFile: string | undefined;
+  /** Further lines for the ignore file. */
+  readonly except?: readonly string[];
+  /** A folder of `build.copy` has none of these. */
+  readonly dockerfile?: string;
+  readonly target?: string | undefined;
+  readonly args?: Readonly<Record<string, string>>;
+}
+
+export interface BuildContext extends ContextFolder {
+  readonly dockerfile: string;
   readonly target: string | undefined;
   readonly args: Readonly<Record<string, string>>;
 }
@@ -30,6 +39,27 @@ export function resolveContext(build: Build, folder: string): BuildContext {
   return { context, dockerfile, ignoreFile, target: build.target, args: build.args ?? {} };
 }
 
+/** A folder of `build.copy` that is also the context has the context's rules. @throws UserError when it does not exist */
+export function copiedFolder(source: string, build: Build, folder: string): ContextFolder {
+  const context = resolve(folder, source);
+  if (build.from === undefined && context === resolve(folder, build.context))
+    return resolveContext(build, folder);
+  if (statSync(context, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new UserError(`${context} is not a folder; correct build.copy`);
+  return { context, ignoreFile: [join(context, '.dockerignore')].find(isFile) };
+}
+
+/** Returns every folder that a build reads. @throws UserError when one of them or the Dockerfile does not exist */
+export function contextFolders(build: Build, folder: string): ContextFolder[] {
+  return [
+    ...(build.from === undefined ? [resolveContext(build, folder)] : []),
+    ...Object.values(build.copy ?? {}).map(({ folder: source, except = [] }) => ({
+      ...copiedFolder(source, build, folder),
+      except,
+    })),
+  ];
+}
+
 function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile();
 }
@@ -45,10 +75,11 @@ export interface ContextEntry {
  * @param enters whether a folder's content is listed
  */
 export async function* contextEntries(
-  { context, ignoreFile }: BuildContext,
+  { context, ignoreFile, except = [] }: ContextFolder,
   enters: (folder: string) => boolean = () => true,
 ): AsyncGenerator<ContextEntry> {
-  const rules = ignoreRules(ignoreFile === undefined ? '' : await readFile(ignoreFile, 'utf8'));
+  const written = ignoreFile === undefined ? '' : await readFile(ignoreFile, 'utf8');
+  const rules = ignoreRules([written, ...except.map(ignoreLine)].join('\n'));
   async function* entriesIn(folder: string): AsyncGenerator<ContextEntry> {
     const entries = await readdir(join(context, folder), { withFileTypes: true });
     for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {

@@ -6,7 +6,7 @@ import { unlessMissing } from '../../base/files.ts';
 import { orUndefined } from '../../base/or-undefined.ts';
 import { APP_FILE_NAME } from '../locate.ts';
 import type { Build } from '../service-model.ts';
-import { ignoreLine, resolveContext, type BuildContext } from './context-entries.ts';
+import { contextFolders, ignoreLine, type ContextFolder } from './context-entries.ts';
 import { namedSecrets } from './named-secrets.ts';
 import { namedByDockerfile, privateFiles, STATE_LINE } from './private-files.ts';
 
@@ -20,7 +20,7 @@ export async function missingIgnoreLines(
 ): Promise<Map<string, string[]>> {
   const secrets = await namedSecrets(folder);
   const byFile = Map.groupBy(
-    builds.flatMap((build) => orUndefined(() => resolveContext(build, folder), UserError) ?? []),
+    builds.flatMap((build) => orUndefined(() => contextFolders(build, folder), UserError) ?? []),
     ({ context, ignoreFile }) => relative(folder, ignoreFile ?? join(context, '.dockerignore')),
   );
   const missing = new Map<string, string[]>();
@@ -38,7 +38,7 @@ function isInside(path: string): boolean {
 /** @param builds those that share one ignore file. Each would fail without a file that it names. */
 async function linesFor(
   folder: string,
-  builds: readonly BuildContext[],
+  builds: readonly ContextFolder[],
   secrets: ReadonlySet<string>,
 ): Promise<string[]> {
   const named = (await Promise.all(builds.map(namedByDockerfile))).flatMap((paths) => [...paths]);

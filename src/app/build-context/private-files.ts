@@ -8,7 +8,7 @@ import { join, posix } from 'node:path';
 import * as zlib from 'node:zlib';
 import { orUndefined } from '../../base/or-undefined.ts';
 import { sourcesOf } from '../init/compose/image-config.ts';
-import { contextEntries, ignoreLine, type BuildContext } from './context-entries.ts';
+import { contextEntries, ignoreLine, type ContextFolder } from './context-entries.ts';
 import { kindByContent, kindByName, kindOfRepository } from './file-kinds.ts';
 
 export interface PrivateFile {
@@ -34,7 +34,7 @@ const MOST_EXPANDED_BYTES = 128 * 1024 * 1024;
  * @param secrets absolute paths that are private whatever they hold
  */
 export async function privateFiles(
-  build: BuildContext,
+  build: ContextFolder,
   secrets: ReadonlySet<string>,
 ): Promise<PrivateFile[]> {
   const { context } = build;
@@ -63,7 +63,12 @@ export async function privateFiles(
 }
 
 /** Returns the paths in the context that the Dockerfile's instructions name. */
-export async function namedByDockerfile({ dockerfile, target, args }: BuildContext): Promise<Set<string>> {
+export async function namedByDockerfile({
+  dockerfile,
+  target,
+  args = {},
+}: ContextFolder): Promise<Set<string>> {
+  if (dockerfile === undefined) return new Set();
   const sources = sourcesOf(await readFile(dockerfile, 'utf8'), target, args);
   return new Set(sources.map((source) => posix.resolve('/', source).slice(1)));
 }

@@ -185,7 +185,17 @@ const variables = mapOf(
 
 const buildPath = text('a path such as ./web', { pattern: /^[^\n]+$/, longest: 1_000 });
 
-export const build = group('context, dockerfile, target, args', {
+const copiedFolder = group('folder, owner, except', {
+  folder: buildPath.describe('The folder, relative to this file. Its `.dockerignore` applies.'),
+  owner: text('a user, or user:group, such as www-data', { pattern: /^\w[\w-]*(:\w[\w-]*)?$/, longest: 100 })
+    .optional()
+    .describe('The owner of the files in the image, by default root.'),
+  except: listOf(buildPath.describe('A path inside the folder.'), '[node_modules]', 20)
+    .optional()
+    .describe('What is not copied.'),
+}).describe('One folder of the project.');
+
+export const build = group('context, dockerfile, target, args, from, copy', {
   context: buildPath.default('.').describe('The folder that the image is built from, relative to this file.'),
   dockerfile: buildPath
     .optional()
@@ -198,7 +208,19 @@ export const build = group('context, dockerfile, target, args', {
   })
     .optional()
     .describe('The build arguments. They are visible in the image, so they must not be secrets.'),
-});
+  from: imageName.optional().describe('An existing image to start from, instead of a Dockerfile.'),
+  copy: mapOf(absolutePath, copiedFolder, {
+    error: 'a map from a path in the image to its source, such as /var/www/html: { folder: ./src }',
+    most: 20,
+  })
+    .optional()
+    .describe('Folders that are added to the image last, by their path in it.'),
+}).refine(
+  ({ from, dockerfile, target, args }) => from === undefined || (dockerfile ?? target ?? args) === undefined,
+  {
+    error: 'either from, or dockerfile, target and args',
+  },
+);
 
 const HOW_IT_STARTS = 'run (the command on a machine) or image (for Kubernetes)';
 

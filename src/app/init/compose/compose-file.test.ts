@@ -222,12 +222,11 @@ test('a Laravel application shares its anchors and its image with the worker', a
     start: '300s',
     timeout: '30s',
   });
-  const worker = ['image', 'run', 'args', 'user', 'stop', 'dependsOn', 'instances', 'resources'];
+  const worker = ['image', 'args', 'user', 'stop', 'dependsOn', 'instances', 'resources'];
   assert.deepEqual(
     worker.map((key) => at(`services.worker.${key}`)),
     [
       'shop-laravel-test:1',
-      'php artisan queue:work --tries=3',
       ['php', 'artisan', 'queue:work', '--tries=3'],
       33,
       '90s',
@@ -615,6 +614,8 @@ test('whatever the Compose file says, the result is valid', async () => {
     paths: new Map(),
     envFiles: new Map(),
     dockerfiles: new Map(),
+    sources: new Map(),
+    ignoredDotenvs: new Set<string>(),
   };
   await fc.assert(
     fc.property(fc.dictionary(name, someService, { maxKeys: 3 }), async (services) => {
@@ -682,13 +683,120 @@ test('for a machine, variables override the address and the account in a .env be
   });
 });
 
-test('a development setup keeps its packages, and learns what its image lacks', async () => {
-  const volumes = ['.:/app', './lib:/opt/lib', 'gems:/usr/local/bundle'];
+test('a development setup keeps its packages, and its image gets the code that is only mounted', async () => {
+  const volumes = [
+    '.:/app',
+    './lib:/opt/lib',
+    '/opt/lib/node_modules',
+    './lib/uploads:/uploads',
+    'gems:/usr/local/bundle',
+  ];
   const web = { ...BUILT, volumes, environment: { APP_URL: 'http://server:3000' } };
-  const { said, at } = await translate({ ...project({ web }), ...DOCKERFILE, 'lib/a.rb': '' });
-  assert.equal(at('services.web.volumes'), undefined);
-  assert.deepEqual(said.match(/COPY of .*/g), ['COPY of ./lib to /opt/lib']);
+  const { said, at } = await translate({
+    ...project({ web }),
+    ...DOCKERFILE,
+    'lib/a.rb': '',
+    'lib/uploads/a.html': '',
+  });
+  assert.deepEqual(at('services.web.volumes'), { uploads: { path: '/uploads' } });
+  assert.deepEqual(at('services.web.build.copy'), {
+    '/opt/lib': { folder: './lib', except: ['node_modules', 'uploads'] },
+  });
   assert.match(said, /APP_URL: server:3000 is a port that Compose published/);
+});
+
+test('nginx and PHP-FPM both get the code, and only PHP gets its .env', async () => {
+  const volumes = ['./site:/srv'];
+  const { at } = await translate({
+    ...project({
+      proxy: { image: 'nginx', ports: ['80:80'], volumes: [...volumes, './a.conf:/etc/nginx/conf.d/a.conf'] },
+      fpm: { build: './php', image: 'a/fpm', ports: [5173], volumes },
+      blog: { image: 'wordpress', volumes: ['./blog:/var/www/html'] },
+    }),
+    'a.conf': 'fastcgi_pass fpm:9000;',
+    'php/Dockerfile': 'FROM php:8-fpm\nEXPOSE 5173',
+    'site/index.php': 'Dotenv::load();',
+    'site/.env': 'KEY=hunter2',
+    'blog/index.php': '',
+  });
+  assert.deepEqual(at('services.proxy.build'), { from: 'nginx', copy: { '/srv': { folder: './site' } } });
+  assert.deepEqual(Object.keys(at('services.proxy.files') as object), ['/etc/nginx/conf.d/a.conf']);
+  assert.deepEqual(
+    ['image', 'build.copy', 'files', 'port'].map((key) => at(`services.fpm.${key}`)),
+    [
+      undefined,
+      { '/srv': { folder: './site', owner: 'www-data' } },
+      { '/srv/.env': { file: 'site/.env' } },
+      9000,
+    ],
+  );
+  assert.deepEqual(at('services.blog.volumes'), { blog: { path: '/var/www/html' } });
+});
+
+test('a .env is mounted only if the image had it and the code reads it', async () => {
+  const files = {
+    ...project({ web: BUILT }),
+    ...DOCKERFILE,
+    '.env': 'KEY=hunter2',
+    'a.js': "require('dotenv')",
+  };
+  const mounted = async (changes: Record<string, string>): Promise<unknown> =>
+    (await translate({ ...files, ...changes })).at('services.web.files');
+  assert.deepEqual(await mounted({}), { '/app/.env': { file: '.env' } });
+  assert.deepEqual(await mounted({ '.dockerignore': '**/.holdfast\n.env\n' }), await mounted({}));
+  assert.equal(await mounted({ 'a.js': 'process.env.KEY' }), undefined);
+  assert.equal(await mounted({ '.dockerignore': '.env\n' }), undefined);
+});
+
+test("the SQL and the options in a database's Dockerfile count as mounted", async () => {
+  const { at } = await translate({
+    ...project({ web: WEB, db: { build: './db', environment: DB.environment } }),
+    'db/Dockerfile':
+      'FROM mariadb\nCOPY sql/*.sql /docker-entrypoint-initdb.d/\nCOPY a.cnf /etc/mysql/conf.d\n',
+    'db/sql/2.sql': '',
+    'db/sql/1.sql': '',
+    'db/a.cnf': '[mysqld]\nmax_connections=40',
+  });
+  assert.deepEqual(at('database.initialData'), ['db/sql/1.sql', 'db/sql/2.sql']);
+  assert.deepEqual(at('database.settings'), { max_connections: '40' });
+});
+
+test("code that has the database's address gets its name, and no command for a machine", async () => {
+  const services = project({
+    web: BUILT,
+    db: { image: 'mysql' },
+    sql: { image: 'mysql', command: 'mysql -hdb' },
+  });
+  for (const [name, code] of Object.entries({
+    'my-shop': { 'application.properties': 'url=jdbc:mysql://db:3306/my-shop?createDatabaseIfNotExist=true' },
+    shop_dev: { 'config/database.yml': 'test:\n  database: shop_test\ndevelopment:\n  database: shop_dev\n' },
+  })) {
+    const { at } = await translate({ ...services, ...FOR_A_MACHINE, ...code });
+    assert.deepEqual(
+      [at('database.name'), at('services.web.run'), at('services.sql')],
+      [name, undefined, undefined],
+    );
+  }
+  assert.match((await translate({ ...services, ...FOR_A_MACHINE })).said, /set `database.name`/);
+});
+
+test('what the code needs and a cluster lacks is named', async () => {
+  const { at, said } = await translate({
+    ...project({
+      ui: { build: './ui', ports: ['3000:3000'], stdin_open: true },
+      api: { build: './api', ports: ['8000:80'], tty: true },
+    }),
+    'ui/Dockerfile': 'FROM node\nCOPY . .\nRUN npm run build\nCMD npm start',
+    'ui/package.json': '{ "dependencies": { "react-scripts": "5" } }',
+    'ui/.env': 'REACT_APP_TITLE=Shop',
+    'ui/src/orders.js': "fetch('http://localhost:8000/orders')",
+    'api/Dockerfile': 'FROM ruby',
+    'api/start.rb': "puts 'See http://localhost:8000'",
+  });
+  assert.deepEqual(said.match(/\w+: has localhost.*;/g), ['ui: has localhost:8000 in ui/src/orders.js;']);
+  assert.deepEqual(said.match(/\w+(?=.command: the container starts only a prompt)/g), ['api']);
+  assert.match(said, /ui.build: reads ui\/.env/);
+  assert.deepEqual(at('services.ui.env'), { CI: { value: 'true' } });
 });
 
 test("the database's SQL files are imported in the image's order", async () => {

@@ -1,6 +1,7 @@
 /** Works out which server and which of its databases a service's variables refer to. Pure. */
 import { filled } from './project/placeholder.ts';
 import { HOST_WORD, isOneOf, referencesIn } from './references.ts';
+import type { SourceFiles } from './source-files.ts';
 import type { Peer } from './translation.ts';
 
 const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
@@ -67,7 +68,11 @@ export function databasesOf(peer: Peer, database: Peer): string[] {
 }
 
 /** Holdfast has one database: the one that the server creates, or else the first that a service names, if possible not for tests. */
-export function liveDatabase(peers: readonly Peer[], database: Peer): string | undefined {
+export function liveDatabase(
+  peers: readonly Peer[],
+  database: Peer,
+  sources: SourceFiles,
+): string | undefined {
   const used = peers.flatMap((peer) => databasesOf(peer, database));
   const ofScripts = database.files.flatMap(
     ({ text = '' }) =>
@@ -76,10 +81,27 @@ export function liveDatabase(peers: readonly Peer[], database: Peer): string | u
       )?.[1] ?? [],
   );
   const created = ['MARIADB_DATABASE', 'MYSQL_DATABASE', 'MARIADB_DATABASE_FILE', 'MYSQL_DATABASE_FILE'];
-  return [
-    ...created.map((name) => database.variables[name]),
-    ...[...used, ...ofScripts].filter((name) => !/test/i.test(name)),
-    ...used,
-    ...ofScripts,
-  ].find(Boolean);
+  return (
+    [
+      ...created.map((name) => database.variables[name]),
+      ...[...used, ...ofScripts].filter((name) => !/test/i.test(name)),
+      ...used,
+      ...ofScripts,
+    ].find(Boolean) ?? databaseInCode(peers, database, sources)
+  );
+}
+
+/** Rails and Hibernate create the database that their own settings name. */
+function databaseInCode(peers: readonly Peer[], database: Peer, sources: SourceFiles): string | undefined {
+  const stage = peers.map(({ variables }) => variables['RAILS_ENV']).find(Boolean) ?? 'development';
+  const names = [...sources].flatMap(([path, text]) => {
+    if (!path.endsWith('database.yml'))
+      return text
+        .split('\n')
+        .filter((line) => /mysql|mariadb|tcp\(|server=/i.test(line) && pointsAt(line, database))
+        .flatMap(databasesIn);
+    const section = text.split(/^(?=\w)/m).find((part) => part.startsWith(`${stage}:`)) ?? '';
+    return /^ +database: *["']?([\w-]+)["']? *$/m.exec(section)?.[1] ?? [];
+  });
+  return names.find((name) => /^[\w-]+$/.test(name));
 }

@@ -25,8 +25,8 @@ const config = z.object({
 });
 
 export interface ImageConfig extends z.output<typeof config> {
-  /** The paths that the Dockerfile copies files to. */
-  readonly copied?: readonly string[];
+  /** What the Dockerfile copies. The sources are paths in the context, so a copy from another stage has none. */
+  readonly copied?: readonly { readonly sources: readonly string[]; readonly target: string }[];
 }
 
 /** Returns undefined for anything but an image configuration. */
@@ -187,7 +187,7 @@ function changeBy([keyword, text]: Instruction, before: ImageConfig): ImageConfi
       return { Healthcheck: healthcheckOf(text) };
     case 'ADD':
     case 'COPY':
-      return { copied: [...copied, path] };
+      return { copied: [...copied, { sources: inputsOf([keyword, text]).sources, target: path }] };
     default:
       return {};
   }

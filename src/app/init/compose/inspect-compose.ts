@@ -1,14 +1,15 @@
 /** Reads a folder's Compose project, and the files and images that it refers to. */
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { glob, readdir, readFile, stat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
 import type { Environment } from '../../../base/environment.ts';
 import { fileText } from '../../../base/file-text.ts';
 import { readEnvFile } from '../../env-file.ts';
 import { readText } from '../../load.ts';
-import { baseImageOf, dockerfileOf, type ImageConfig } from './image-config.ts';
-import type { Compose, ComposeService } from './project/compose-schema.ts';
+import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './image-config.ts';
+import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';
 import { hasPlaceholder, withoutMarks } from './project/placeholder.ts';
+import { below, readSources, type SourceFiles } from './source-files.ts';
 
 export type PathFacts =
   /** A large or binary file has no text. */
@@ -24,6 +25,10 @@ export interface ComposeFacts extends Project {
   /** The env files as `envFrom` reads them, without those that it cannot read. */
   readonly envFiles: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly dockerfiles: ReadonlyMap<string, string>;
+  /** A sample of the code in the build contexts and the mounted folders. */
+  readonly sources: SourceFiles;
+  /** The `.env` files that the project itself keeps out of its images. */
+  readonly ignoredDotenvs: ReadonlySet<string>;
   /** What each image declares, or why that is unknown. */
   readonly images: ReadonlyMap<string, ImageConfig | string>;
 }
@@ -35,6 +40,7 @@ export interface InspectOptions {
 }
 
 const MOST_FOLDER_ENTRIES = 20;
+const MOST_SCRIPTS = 100;
 const MOST_TEXT_BYTES = 200_000;
 
 /**
@@ -61,8 +67,23 @@ export async function inspectCompose(
     services.flatMap(({ build }) => (build === undefined ? [] : [dockerfileOf(build)])),
     read,
   );
-  const inspect = (path: string): Promise<PathFacts | undefined> => inspectPath(resolve(folder, path));
-  const paths = await mapOf([...referredPaths(project.compose), ...envFiles], inspect);
+  const compose = await withServerFiles(project.compose, folder, dockerfiles);
+  const mounts = Object.values(compose.services ?? {}).flatMap(({ volumes = [] }) => volumes);
+  const inspect = (path: string): Promise<PathFacts | undefined> => {
+    const isScripts = mounts.some(({ source, target }) => source === path && target.includes('initdb.d'));
+    return inspectPath(resolve(folder, path), isScripts ? MOST_SCRIPTS : MOST_FOLDER_ENTRIES);
+  };
+  const codeFolders = services.flatMap((service) => codeFoldersOf(service, dockerfiles));
+  const dotenvs = codeFolders.map((path) => join(path, '.env'));
+  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...dotenvs], inspect);
+  // The lines from `**/.holdfast` on are those that `init` has added.
+  const ignoring = await mapOf(
+    dotenvs,
+    async (path) =>
+      /^\s*(\*\*\/|\/|\*)?\.env\*?\s*$/m.exec(
+        (await read(join(path, '../.dockerignore')))?.split('**/.holdfast')[0] ?? '',
+      )?.[0],
+  );
   const inFolders = [...paths].flatMap(([path, found]) =>
     found.kind === 'folder' ? (found.files ?? []).map((file) => join(path, file)) : [],
   );
@@ -71,14 +92,67 @@ export async function inspectCompose(
     .filter((image) => !hasPlaceholder(image));
   return {
     ...project,
+    compose,
+    sources: await readSources(folder, codeFolders),
+    ignoredDotenvs: new Set(ignoring.keys()),
     unread: others.filter((name) => !project.names.includes(name)),
     paths: new Map([...paths, ...(await mapOf(inFolders, inspect))]),
-    envFiles: await mapOf([...envFiles, ...services.flatMap((service) => dotenvOf(service) ?? [])], (path) =>
+    envFiles: await mapOf([...envFiles, ...dotenvs], (path) =>
       readEnvFile(resolve(folder, path), 'env_file').catch(() => undefined),
     ),
     dockerfiles,
     images: await mapOf(images, async (image) => (image === 'scratch' ? {} : lookUpImage?.(image))),
   };
+}
+
+/** Returns the paths in the project from which a service may get code. */
+function codeFoldersOf(service: ComposeService, dockerfiles: ComposeFacts['dockerfiles']): string[] {
+  const { build, volumes = [] } = service;
+  const copied = (builtConfig({}, service, dockerfiles).copied ?? []).flatMap(({ sources }) => sources);
+  return [
+    ...(build === undefined ? [] : ['.', ...copied].map((path) => join(build.context ?? '.', path))),
+    ...volumes.flatMap(({ type, source = '' }) => (type === 'bind' ? [source] : [])),
+  ].filter((path) => !/^[/~]/.test(path));
+}
+
+/** Start-up SQL and option files that a database's Dockerfile copies count as mounted, unless a mount hides them. */
+async function withServerFiles(
+  compose: Compose,
+  folder: string,
+  dockerfiles: ComposeFacts['dockerfiles'],
+): Promise<Compose> {
+  const services = { ...compose.services };
+  for (const [name, service] of Object.entries(services)) {
+    const { volumes = [] } = service;
+    if (!/mysql|mariadb|percona/.test(baseImageOf(service, dockerfiles))) continue;
+    const visible = (await serverFiles(service, folder, dockerfiles)).filter(({ target }) =>
+      volumes.every((mount) => below(mount.target, target) === undefined),
+    );
+    services[name] = { ...service, volumes: [...visible, ...volumes] };
+  }
+  return { ...compose, services };
+}
+
+async function serverFiles(
+  service: ComposeService,
+  folder: string,
+  dockerfiles: ComposeFacts['dockerfiles'],
+): Promise<ComposeMount[]> {
+  const context = service.build?.context ?? '.';
+  const copies = (builtConfig({}, service, dockerfiles).copied ?? []).filter(({ target }) =>
+    /^\/(docker-entrypoint-initdb\.d|etc\/(mysql|my\.cnf))/.test(target),
+  );
+  const mounts: ComposeMount[] = [];
+  for (const { sources, target } of copies)
+    for await (const path of glob(sources, { cwd: resolve(folder, context) })) {
+      const isIntoFolder = /(\.d|mysql)$/.test(target) && /\.(sql(\.\w+)?|sh|cnf)$/.test(path);
+      mounts.push({
+        type: 'bind',
+        source: join(context, path),
+        target: isIntoFolder ? join(target, basename(path)) : target,
+      });
+    }
+  return mounts;
 }
 
 /** The file that a dotenv library would read in a built image. */
@@ -115,24 +189,24 @@ function referredPaths({ services = {}, secrets, configs }: Compose): string[] {
 }
 
 /** A path that cannot be inspected counts as missing, which the translation reports. */
-async function inspectPath(path: string): Promise<PathFacts | undefined> {
+async function inspectPath(path: string, mostEntries: number): Promise<PathFacts | undefined> {
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isDirectory() === true)
-    return { kind: 'folder', files: await fewFiles(path).catch(() => undefined) };
+    return { kind: 'folder', files: await fewFiles(path, mostEntries).catch(() => undefined) };
   if (stats?.isFile() !== true) return undefined;
   const text =
     stats.size > MOST_TEXT_BYTES ? undefined : await readFile(path).then(fileText, () => undefined);
   return { kind: 'file', text: text && withoutMarks(text), isProgram: (stats.mode & 0o100) !== 0 };
 }
 
-async function fewFiles(folder: string): Promise<string[] | undefined> {
+async function fewFiles(folder: string, mostEntries: number): Promise<string[] | undefined> {
   const files: string[] = [];
   const folders = [''];
   for (const inner of folders) {
     for (const entry of await readdir(join(folder, inner), { withFileTypes: true }))
       if (!entry.name.startsWith('.git'))
         (entry.isDirectory() ? folders : files).push(join(inner, entry.name));
-    if (files.length + folders.length > MOST_FOLDER_ENTRIES) return undefined;
+    if (files.length + folders.length > mostEntries) return undefined;
   }
   return files.toSorted();
 }

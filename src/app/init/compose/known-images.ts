@@ -116,6 +116,13 @@ export function hasNoDatabaseClient({ name }: ImageFacts): boolean {
   );
 }
 
+/** These images have no application of their own. */
+export function isRuntime({ name }: ImageFacts): boolean {
+  return /^(php|node|bun|python|ruby|golang|openjdk|eclipse-temurin|maven|gradle|tomcat|nginx|httpd|caddy):/.test(
+    shortName(name),
+  );
+}
+
 /** PHP-FPM's port is also a common one for HTTP, so the image decides. */
 export function speaksHttp(port: number, image: ImageFacts): boolean {
   return !TCP_PORTS.has(port) && !(port === 9000 && image.isFpm);

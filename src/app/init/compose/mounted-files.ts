@@ -54,6 +54,8 @@ export function boundFiles(mount: ComposeMount, facts: ComposeFacts): MountedFil
 function isOnlyRead({ read_only, target }: ComposeMount): boolean {
   return (
     read_only === 'true' ||
-    /\/etc\/(nginx|apache2|httpd|caddy|php|mysql|redis|haproxy|prometheus)|\.d\/?$/.test(target)
+    /\/etc\/(nginx|apache2|httpd|caddy|php|mysql|redis|haproxy|prometheus)|^\/usr\/local\/etc|\.d\/?$/.test(
+      target,
+    )
   );
 }

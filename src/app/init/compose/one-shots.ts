@@ -13,6 +13,8 @@ import type { Keys, Peer, ServiceContext } from './translation.ts';
 const MIGRATES = /migrat|flyway|liquibase|alembic|db[: ](upgrade|prepare)/i;
 const TASK =
   /(\b|_)(seed(s|er)?|fixtures|loaddata|import|restore|(?<=\.)sql|init|setup|install(er)?|chown|collectstatic|composer|phpunit|pytest)(\b|_)/i;
+/** It follows the container's name. */
+const SQL_CLIENT = /^\S+ (mysql|mariadb)(-?dump)?(\s|$)/;
 const KEEPS_RUNNING =
   /serve|work|queue|consume|watch|cron|schedul|daemon|start|fpm|foreground|corn\b|\bdev\b|\btail\b|\bdone\b|infinity/i;
 const REPLACES_DATA =
@@ -42,7 +44,7 @@ export function runsOnce(peer: Peer, peers: readonly Peer[]): boolean {
   const text = `${peer.composeName} ${ownCommand(peer)
     .replace(/(&&|;|\n)\s*echo [^;&\n]*$/, '')
     .replace(/^.*(&&|;|\n)(?=.)/s, '')}`;
-  return [MIGRATES, TASK].some((pattern) => pattern.test(text)) && !KEEPS_RUNNING.test(text);
+  return [MIGRATES, TASK, SQL_CLIENT].some((pattern) => pattern.test(text)) && !KEEPS_RUNNING.test(text);
 }
 
 /** Returns `migrations`. It runs in one service, which gets the secrets that the commands need. */

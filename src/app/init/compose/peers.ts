@@ -30,11 +30,6 @@ export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
     const extended = isDatabaseServer(given.source, image, given.variables)
       ? undefined
       : withOwnDotenv(given, others, facts);
-    if (extended !== undefined)
-      note(
-        `services.${composeName}`,
-        'gets the .env of its build as variables, because that file stays out of the image; its code must also read variables',
-      );
     const { source, variables: own } = extended ?? given;
     const defaults = Object.entries(image.variables).filter(
       ([name]) => !(name in own) && !(`${name}_FILE` in own),
@@ -64,8 +59,11 @@ export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
     const texts = kept.filter((other) => other !== peer).flatMap(textsOf);
     // A service need not declare the ports on which others call it.
     const called = texts.flatMap((text) => referencesIn(text, hosts)).flatMap(({ port }) => port ?? []);
-    const ports = portsOf(source, isServer ? { ...image, port: 3306 } : image, [
+    // PHP-FPM's image often also declares the port of a tool that nothing starts.
+    const isFpm = image.isFpm && called.includes(9000);
+    const ports = portsOf(source, { ...image, port: isServer ? 3306 : isFpm ? 9000 : image.port }, [
       ...called,
+      ...(isServer ? [3306] : []),
       Number(variables['PORT']),
     ]);
     const isHttp = ports[0] !== undefined && speaksHttp(ports[0].port, image) && !isServer;
@@ -139,7 +137,9 @@ function portsOf(source: ComposeService, image: ImageFacts, others: readonly num
   // A worker often shares the image and the variables of a server, and differs only in its command.
   const hasOwnCommand = (source.entrypoint ?? source.command) !== undefined;
   const [called, variable] = [others.slice(0, -1), others.slice(-1)];
-  const isStore = image.port !== undefined && !speaksHttp(image.port, { ...image, isFpm: false });
+  // With a command of its own, the image of a database runs a client.
+  const isStore =
+    image.port !== undefined && image.port !== 3306 && !speaksHttp(image.port, { ...image, isFpm: false });
   const implied = hasOwnCommand && !isStore ? [] : [...variable, image.port ?? 0].filter((port) => port > 0);
   const all: PeerPort[] = [...declared, ...called.map((port) => ({ port }))];
   if (!all.some(({ port }) => speaksHttp(port, image)))

@@ -8,6 +8,7 @@ import { hasFile, recognise } from '../recognise.ts';
 import type { ComposeService } from './project/compose-schema.ts';
 import { dockerfileOf } from './image-config.ts';
 import { hasPlaceholder, isSecretName, rewrite } from './project/placeholder.ts';
+import { copiesOf } from './translate-code.ts';
 import { withoutInlineSecrets } from './translate-environment.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
@@ -24,14 +25,26 @@ export function imageOf(app: string, { peer, peers, note }: ServiceContext): str
 }
 
 /** Returns the `build` key. There is none without the Dockerfile, or if an argument must stay out of the file. */
-export function buildOf({ peer, facts }: ServiceContext): Keys | undefined {
-  const { build } = peer.source;
-  if (build === undefined || !facts.dockerfiles.has(dockerfileOf(build))) return undefined;
+export function buildOf(service: ServiceContext): Keys | undefined {
+  const copy = copiesOf(service);
+  const { build, image } = service.peer.source;
+  const base = build === undefined ? copy && { from: image } : dockerfileKeys(build, service);
+  const keys = { ...base, ...defined({ copy }) };
+  if (base !== undefined && buildSchema.safeParse(keys).success) return keys;
+  if (copy !== undefined)
+    service.note(
+      'volumes',
+      `without \`build\`, the image itself must copy the code to ${Object.keys(copy).join(', ')}`,
+    );
+  return undefined;
+}
+
+function dockerfileKeys(build: Build, { facts }: ServiceContext): Keys | undefined {
+  if (!facts.dockerfiles.has(dockerfileOf(build))) return undefined;
   const { context = '.', dockerfile, target } = build;
   const args = argumentsOf(build);
   if (Object.entries(args).some(([name, value]) => isFromShell(name, value))) return undefined;
-  const keys = defined({ context, dockerfile, target, args: unlessEmpty(args) });
-  return buildSchema.safeParse(keys).success ? keys : undefined;
+  return defined({ context, dockerfile, target, args: unlessEmpty(args) });
 }
 
 /** An argument without a value keeps the Dockerfile's default. */

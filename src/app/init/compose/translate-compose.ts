@@ -35,7 +35,7 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const guess = recognise({ ...folder, ...nameFacts(facts) });
   const found = findPeers(facts, note);
   const database = found.find(({ isDatabase }) => isDatabase);
-  const databaseName = database && liveDatabase(found, database);
+  const databaseName = database && liveDatabase(found, database, facts.sources);
   const tasks = found.filter((peer) => runsOnce(peer, found));
   const peers = found.filter((peer) => !tasks.includes(peer));
   const front = frontOf(peers);
@@ -97,19 +97,23 @@ function translateServices(
     const build = buildOf(context);
     const commands = peer.source.build === undefined ? [] : buildCommand(image, peer.source.build, context);
     if (build === undefined) for (const command of commands) builds.add(command);
+    const keys = translateService(context, folder);
+    // A machine does not resolve the database's old names, so code that depends on them runs only on a cluster.
+    const run = keys['databaseVariables'] === 'none' ? undefined : runOf(peer, peer === front, folder);
     services[peer.name] = {
       ...imageKeys(image, build, peer),
-      ...defined({ run: runOf(peer, peer === front, folder) }),
-      ...translateService(context, folder),
+      ...defined({ run }),
+      ...keys,
       ...defined({ publish: publishedPort(context, peer === front) }),
     };
   }
   return { services, builds: [...builds] };
 }
 
-/** With `build`, only an image that Compose names is kept. */
+/** With `build`, only an image that Compose names is kept, and only if it has the code. */
 function imageKeys(image: string, build: Keys | undefined, { source }: Peer): Keys {
-  return defined({ image: build === undefined || source.image !== undefined ? image : undefined, build });
+  const isKept = build === undefined || (source.image !== undefined && build['copy'] === undefined);
+  return defined({ image: isKept ? image : undefined, build });
 }
 
 /** The router takes the front's port. Other HTTP ports stay open, but a cache or a queue is usually published only for developers. */

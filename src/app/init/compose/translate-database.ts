@@ -43,6 +43,11 @@ export function translateDatabase(context: ServiceContext): Keys {
   const { peer, note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(peer, note);
+  if (context.databaseName === undefined && context.peers.length > 1)
+    note(
+      '',
+      'has no name that the project shows; if the code names its database, set `database.name` to that',
+    );
   const { innodb_buffer_pool_size: pool, port, ...settings } = settingsOf(context);
   const bytes = Number(settingNumber(pool ?? ''));
   return {
@@ -89,7 +94,10 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
   for (const { key, path } of files.filter(
     (one) => one.key !== 'secrets' && !isOptionFile(one) && !isScript(one),
   ))
-    note(key, `${path} is left out`);
+    note(
+      key,
+      `${path} is left out${path.endsWith('.sh') ? '; put its SQL into a file of `database.initialData`' : ''}`,
+    );
   const others = (source.volumes ?? []).filter(
     ({ target }) =>
       !/^\/(var\/lib\/mysql|bitnami(\/\w+)*)\/?$/.test(target) &&
@@ -98,7 +106,7 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
   for (const { target } of others)
     note(
       'volumes',
-      `${target} is left out; use \`migrations\` for SQL files, and \`database.settings\` for options`,
+      `${target} is left out; use \`database.initialData\` for SQL files, and \`database.settings\` for options`,
     );
 }
 

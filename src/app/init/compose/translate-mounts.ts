@@ -9,19 +9,22 @@ import type { ComposeMount } from './project/compose-schema.ts';
 import { hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
 import { noteUnreachable } from './translate-addresses.ts';
 import { withoutUnset } from './translate-environment.ts';
+import { copiesOf, DATA_FOLDER, dotenvFiles, holdsCode, isInImage } from './translate-code.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
 export function translateVolumes(context: ServiceContext): Keys {
   const { peer, facts } = context;
   const volumes: Keys = {};
-  const own = (peer.source.volumes ?? []).filter((mount) => boundFiles(mount, facts).length === 0);
+  const own = (peer.source.volumes ?? []).filter(
+    (mount) => boundFiles(mount, facts).length === 0 && !isCode(mount, context),
+  );
   for (const mount of [...own, ...imageVolumes(context)]) {
     const path = posix.resolve('/', mount.target);
     const note = (message: string): void => context.note('volumes', `${mount.target} ${message}`);
     const { source = anonymousSource(peer.composeName, path) } = mount;
     const name = (): string => context.volumeName(source);
     const reason = whyLeftOut(mount, context);
-    if (reason !== undefined) note(`is left out, because ${reason}${copyAdvice(mount, context)}`);
+    if (reason !== undefined) note(`is left out, because ${reason}`);
     else if (Object.hasOwn(volumes, name())) note('is left out, because a service mounts a volume only once');
     else {
       volumes[name()] = { path };
@@ -34,23 +37,24 @@ export function translateVolumes(context: ServiceContext): Keys {
   return volumes;
 }
 
+/** Returns whether the image has what the mount had, and notes that. */
+function isCode(mount: ComposeMount, context: ServiceContext): boolean {
+  const isCopied = isInImage(mount, context);
+  if (!isCopied && !holdsCode(mount, context)) return false;
+  const how = isCopied ? 'the Dockerfile' : '`build.copy`';
+  context.note(
+    'volumes',
+    `${mount.target} is not mounted, because ${how} puts ${mount.source} into the image; uploads and other data in it need a volume`,
+  );
+  return true;
+}
+
 /** `volume import` refuses a folder that is missing or empty. */
 function importAdvice(volume: string, source: string, { facts }: ServiceContext): string {
   const found = facts.paths.get(source);
   return found?.kind === 'folder' && found.files?.length !== 0
     ? `without the contents of ${source}; to copy them: holdfast volume import ${volume} ${shellWord(source)} --context .`
     : `which starts with the files of the image; none were found in ${source}`;
-}
-
-/** A development setup often has its code only in a mount. */
-function copyAdvice({ type, source = '', target }: ComposeMount, { peer, facts }: ServiceContext): string {
-  const path = posix.join(target, '/');
-  const isCopied = peer.image.copied?.some(
-    (to) => posix.join(to, '/').startsWith(path) || path.startsWith(posix.join(to, '/')),
-  );
-  return type !== 'bind' || facts.paths.get(source)?.kind !== 'folder' || isCopied === true
-    ? ''
-    : `. No Dockerfile of this service copies anything there, so add a COPY of ${source} to ${target}`;
 }
 
 /** Compose keeps the volumes that an image declares across restarts and new versions. */
@@ -66,8 +70,6 @@ function imageVolumes({ peer: { source, image } }: ServiceContext): ComposeMount
 }
 
 const PACKAGE_FOLDER = /\/(node_modules|vendor|\.venv|\.next|(local|vendor)\/bundle)\/$/;
-const DATA_FOLDER =
-  /(^|[/_.-])(uploads?|data|media|files|attachments|backups?|logs?|storage\/app(\/public)?)\/?$/;
 
 function whyLeftOut(mount: ComposeMount, context: ServiceContext): string | undefined {
   if (mount.type === 'bind') return whyBindIsLeftOut(mount, context);
@@ -76,38 +78,30 @@ function whyLeftOut(mount: ComposeMount, context: ServiceContext): string | unde
   const path = posix.join(mount.target, '/');
   // A volume with a name may hold data, unless it is where a package manager installs.
   const hasFiles =
-    (mount.source === undefined && copied.some((to) => `${to}/`.startsWith(path))) ||
+    (mount.source === undefined && copied.some(({ target }) => `${target}/`.startsWith(path))) ||
     PACKAGE_FOLDER.test(path);
-  return context.peer.source.build !== undefined && hasFiles && !DATA_FOLDER.test(path)
+  return (context.peer.source.build ?? copiesOf(context)) !== undefined && hasFiles && !DATA_FOLDER.test(path)
     ? 'an empty volume would hide what the image has there; files written there are lost with each release'
     : undefined;
 }
 
 function whyBindIsLeftOut(
   { source = '', read_only }: ComposeMount,
-  { facts, peer, peers }: ServiceContext,
+  { facts, peers }: ServiceContext,
 ): string | undefined {
   const kind = facts.paths.get(source)?.kind;
   if (belongsToHost(source)) return `${source} belongs to the host`;
   if (kind === 'file') return `${source} is outside the project`;
   if (kind === undefined && /[^/.]\.\w+$/.test(source)) return `${source} does not exist`;
-  return whyFolderIsLeftOut(
-    source,
-    read_only === 'true' && !peers.some((other) => writesTo(source, other)),
-    kind === 'folder' && peer.source.build !== undefined && !DATA_FOLDER.test(source),
-  );
+  if (read_only === 'true' && !peers.some((other) => writesTo(source, other)))
+    return `${source} is a read-only folder; list its files in \`files\`, or add it to \`build.copy\``;
+  return /^\.\/?$/.test(source)
+    ? 'it is the whole project; if the image needs it, add it to `build.copy`'
+    : undefined;
 }
 
 function writesTo(folder: string, { source: { volumes = [] } }: Peer): boolean {
   return volumes.some(({ source, read_only }) => source === folder && read_only !== 'true');
-}
-
-function whyFolderIsLeftOut(source: string, isReadOnly: boolean, isBesideBuild: boolean): string | undefined {
-  if (isReadOnly)
-    return `${source} is a read-only folder; list its files in \`files\`, or put them into the image`;
-  return isBesideBuild || /^\.\/?$/.test(source)
-    ? `${source} seems to hold code, which belongs in the image; if it holds data, add a volume`
-    : undefined;
 }
 
 export function translateFiles(context: ServiceContext): Keys {
@@ -131,7 +125,7 @@ export function translateFiles(context: ServiceContext): Keys {
       );
     return [[path, sourceOf(mounted, context)]];
   });
-  return Object.fromEntries(entries);
+  return { ...dotenvFiles(context), ...Object.fromEntries(entries) };
 }
 
 const MAY_HAVE_SECRET =

@@ -4,12 +4,13 @@ import { defined } from '../../../base/defined.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
 import { databaseUrlFor } from '../database-url.ts';
 import { unlessEmpty } from '../../to-service.ts';
-import type { FolderFacts } from '../folder-facts.ts';
+import type { FolderFacts, ProgramFacts } from '../folder-facts.ts';
 import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { databasesOf, pointsAt } from './database-use.ts';
 import { hasNoDatabaseClient, isTool } from './known-images.ts';
 import { isPlainTcp, textsOf } from './peers.ts';
+import { noteCode } from './translate-code.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { translateHealth } from './translate-health.ts';
 import { translateFiles, translateVolumes } from './translate-mounts.ts';
@@ -19,7 +20,14 @@ import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './tran
 export function translateService(context: ServiceContext, folder: FolderFacts): Keys {
   const { env } = context;
   noteDifferences(context);
+  noteCode(context);
   const envFrom = translateEnvironment(context);
+  // React's development server exits when its input closes, unless CI is set.
+  if (
+    context.peer.source['stdin_open'] === 'true' &&
+    programOf(context.peer, folder)?.package?.dependencies.includes('react-scripts')
+  )
+    env['CI'] ??= { value: 'true' };
   const process = translateProcess(context);
   const health = translateHealth(context);
   const [volumes, files] = [translateVolumes(context), translateFiles(context)];
@@ -157,10 +165,14 @@ function runsScheduler({ composeName, image, source }: Peer): boolean {
   return isScheduler(composeName, image.name.split('/').at(-1), ...entrypoint, ...command);
 }
 
-function buildsScheduler({ source: { build } }: Peer, folder: FolderFacts): boolean {
-  if (build === undefined) return false;
+function programOf({ source: { build } }: Peer, folder: FolderFacts): ProgramFacts | undefined {
+  if (build === undefined) return undefined;
   const context = posix.relative('.', build.context ?? '.');
-  const program = context === '' ? folder : folder.subfolders.find(({ path }) => path === context);
+  return context === '' ? folder : folder.subfolders.find(({ path }) => path === context);
+}
+
+function buildsScheduler(peer: Peer, folder: FolderFacts): boolean {
+  const program = programOf(peer, folder);
   return program !== undefined && hasEmbeddedScheduler(program);
 }
 

@@ -135,7 +135,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const isKept = controller.action === 'keep';
   const ofNamespace = await namespaceSteps(cluster);
   await tryUnbuilt(inputs, destination.live, controller, ofNamespace);
-  const services = await serviceImages(file, platform);
+  const services = await serviceImages(file, platform, target.env);
   const ofMigrations = migrations && migrationsImage(file.app.name, migrations, platform, target.env);
   const images = [...services, ...(ofMigrations ? [ofMigrations] : []), ...own];
   const references = await findImages(store, images);

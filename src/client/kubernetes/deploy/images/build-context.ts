@@ -7,6 +7,7 @@ import {
   contextEntries,
   resolveContext,
   type BuildContext,
+  type ContextFolder,
 } from '../../../../app/build-context/context-entries.ts';
 import { privateFiles } from '../../../../app/build-context/private-files.ts';
 import type { Build } from '../../../../app/service-model.ts';
@@ -15,6 +16,14 @@ import { UserError } from '../../../../base/errors.ts';
 export interface BuildInput extends BuildContext {
   /** Such as `linux/amd64`. */
   readonly platform: string;
+  /** Further folders, by the name that `COPY --from` uses. */
+  readonly contexts?: Readonly<Record<string, string>>;
+}
+
+export interface ImageSource {
+  readonly tag: string;
+  /** Calls `build` while the build context exists. */
+  withInput(build: (input: BuildInput) => Promise<void>): Promise<void>;
 }
 
 export const TAG_LENGTH = 20;
@@ -29,7 +38,7 @@ export function resolveBuild(build: Build, folder: string, platform: string): Bu
  * @param secrets the absolute paths of the project's env files and secrets
  * @throws UserError that lists what the image would give away, and the lines that keep it out
  */
-export async function refusePrivateFiles(input: BuildContext, secrets: ReadonlySet<string>): Promise<void> {
+export async function refusePrivateFiles(input: ContextFolder, secrets: ReadonlySet<string>): Promise<void> {
   const found = await privateFiles(input, secrets);
   if (found.length === 0) return;
   const { context, ignoreFile } = input;
@@ -48,9 +57,14 @@ export async function refusePrivateFiles(input: BuildContext, secrets: ReadonlyS
 }
 
 /** It depends on names, contents and the executable bit, and not on times or on where the folder is. */
-export async function contentTag(input: BuildInput): Promise<string> {
-  const { context, dockerfile, target, args, platform } = input;
-  const settings = [await digestOf(dockerfile), target, Object.entries(args).toSorted(byName), platform];
+export async function contentTag(input: ContextFolder & { readonly platform: string }): Promise<string> {
+  const { context, dockerfile, target, args = {}, platform } = input;
+  const settings = [
+    dockerfile && (await digestOf(dockerfile)),
+    target,
+    Object.entries(args).toSorted(byName),
+    platform,
+  ];
   const hash = createHash('sha256').update(JSON.stringify(settings));
   // Git rewrites its own files even when nothing has changed.
   for await (const { path, entry } of contextEntries(input))

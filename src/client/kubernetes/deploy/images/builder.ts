@@ -54,7 +54,7 @@ export function builderFolder({ PATH = '', HOME = homedir() }: Environment): Pro
 }
 
 export function buildCommand(builder: Builder, image: string, input: BuildInput): string[] {
-  const { context, dockerfile, ignoreFile, target, args, platform } = input;
+  const { context, dockerfile, ignoreFile, target, args, platform, contexts = {} } = input;
   // Docker finds the ignore file and caches layers by itself, but with some drivers it keeps no image without --load.
   const own =
     builder === 'docker'
@@ -69,6 +69,7 @@ export function buildCommand(builder: Builder, image: string, input: BuildInput)
     `--tag=${image}`,
     ...(target === undefined ? [] : [`--target=${target}`]),
     ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
+    ...Object.entries(contexts).map(([name, path]) => `--build-context=${name}=${path}`),
     context,
   ];
 }

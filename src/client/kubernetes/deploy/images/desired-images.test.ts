@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
@@ -77,7 +77,7 @@ async function folderWith(files: Files): Promise<string> {
 
 /** Returns an empty text if the images can be built. */
 async function refusalIn(cwd: string): Promise<string> {
-  return serviceImages(await loadClusterFile({ cwd }), 'linux/amd64').then(
+  return serviceImages(await loadClusterFile({ cwd }), 'linux/amd64', {}).then(
     () => '',
     (error: unknown) => (error instanceof UserError ? error.message : Promise.reject(error)),
   );
@@ -135,4 +135,31 @@ test('an env file that Git tracks does not get into an image with the repository
   assert.equal(await refusalIn(folder), '');
   git('add', '--force', 'api/.env');
   assert.match(await refusalIn(folder), /\.git is a repository that has api\/\.env/);
+});
+
+test('a copied folder is checked like a context, and the builder gets only what may be in the image', async () => {
+  const copy = '{ /srv: { folder: site, owner: www-data, except: [cache] } }';
+  const folder = await folderWith({
+    'holdfast.yaml': `name: shop\nservices: { web: { build: { from: nginx, copy: ${copy} } } }`,
+    'site/index.html': 'one',
+    'site/cache/a': '',
+    'site/.env': '',
+  });
+  assert.deepEqual(pathsIn(await refusalIn(folder)), ['.env']);
+  await writeFile(join(folder, 'site/.dockerignore'), '.env');
+  const tags = new Set<string>();
+  for (const changed of ['cache/a', 'cache/b', 'index.html']) {
+    await appendFile(join(folder, 'site', changed), 'more');
+    const [image] = await serviceImages(await loadClusterFile({ cwd: folder }), 'linux/amd64', {});
+    assert.ok(image);
+    tags.add(image.tag);
+    await image.withInput(async ({ dockerfile, contexts = {} }) => {
+      assert.equal(
+        await readFile(dockerfile, 'utf8'),
+        'FROM nginx\nCOPY --from=holdfast-copy-0 --chown=www-data [".","/srv"]\n',
+      );
+      assert.deepEqual(await readdir(contexts['holdfast-copy-0'] ?? ''), ['index.html']);
+    });
+  }
+  assert.equal(tags.size, 2);
 });

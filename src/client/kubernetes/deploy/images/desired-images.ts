@@ -1,39 +1,39 @@
 /** Lists the images that a deploy needs, and says for which platform they are built. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { contextFolders } from '../../../../app/build-context/context-entries.ts';
 import { namedSecrets } from '../../../../app/build-context/named-secrets.ts';
+import type { Build } from '../../../../app/service-model.ts';
 import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
 import { defined } from '../../../../base/defined.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import { errorCode, messageOf, UserError } from '../../../../base/errors.ts';
 import { version } from '../../../../base/own-build.ts';
 import type { ClusterFile } from '../cluster-file.ts';
-import { contentTag, refusePrivateFiles, resolveBuild, type BuildInput } from './build-context.ts';
+import { contentTag, refusePrivateFiles, resolveBuild, type ImageSource } from './build-context.ts';
 import type { ImageName } from './image-store.ts';
+import { layeredImage } from './layered-image.ts';
 
-export interface DesiredImage extends ImageName {
-  /** Calls `build` while the build context exists. */
-  withInput(build: (input: BuildInput) => Promise<void>): Promise<void>;
+export interface DesiredImage extends ImageName, ImageSource {
   /** The services that run it. Holdfast's own images and that of the migrations have none. */
   readonly services: readonly string[];
 }
 
 /** Services with the same `build` share the image of the first. @throws UserError */
 export async function serviceImages(
-  { app, spec, folder }: ClusterFile,
+  file: ClusterFile,
   platform: string,
+  env: Environment,
 ): Promise<DesiredImage[]> {
+  const { app, folder } = file;
   const images = new Map<string, DesiredImage>();
   for (const { name, build } of app.services) {
     if (build === undefined) continue;
     try {
-      const input = resolveBuild(build, folder, platform);
-      const key = JSON.stringify(input);
-      if (!images.has(key)) await refusePrivateFiles(input, await namedSecrets(folder, spec));
+      const key = JSON.stringify([contextFolders(build, folder), build.from, build.copy]);
       const image = images.get(key) ?? {
         name: `${app.name}-${name}`,
-        tag: await contentTag(input),
-        withInput: (use: (input: BuildInput) => Promise<void>) => use(input),
+        ...(await checkedSource(build, file, platform, env)),
         services: [],
       };
       images.set(key, { ...image, services: [...image.services, name] });
@@ -43,6 +43,19 @@ export async function serviceImages(
     }
   }
   return [...images.values()];
+}
+
+async function checkedSource(
+  build: Build,
+  { folder, spec }: ClusterFile,
+  platform: string,
+  env: Environment,
+): Promise<ImageSource> {
+  const secrets = await namedSecrets(folder, spec);
+  for (const one of contextFolders(build, folder)) await refusePrivateFiles(one, secrets);
+  if ((build.from ?? build.copy) !== undefined) return layeredImage(build, folder, platform, env);
+  const input = resolveBuild(build, folder, platform);
+  return { tag: await contentTag(input), withInput: (use) => use(input) };
 }
 
 /** The tag names the architecture, because clusters with different nodes may share a registry. */
