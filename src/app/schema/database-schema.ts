@@ -105,8 +105,8 @@ export const database = group('topology and more', {
     .describe(
       'When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.',
     ),
-  name: text('a name of at most 64 letters, digits and _, other than a system database', {
-    pattern: /^[A-Za-z0-9_]+$/,
+  name: text('a name of at most 64 letters, digits, _ and -, other than a system database', {
+    pattern: /^[A-Za-z0-9_][A-Za-z0-9_-]*$/,
     longest: 64,
   })
     .refine(isFreeDatabaseName, { error: 'another name, because this one is a system database' })

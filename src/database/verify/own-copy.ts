@@ -141,7 +141,10 @@ export class OwnCopy {
     const tables: FiledTable[] = [];
     for (const schema of this.#schemas)
       for (const table of await listTables(session, schema))
-        tables.push({ ...table, file: `${schema}/${await fileName(session, table.name)}` });
+        tables.push({
+          ...table,
+          file: `${await fileName(session, schema)}/${await fileName(session, table.name)}`,
+        });
     return tables.toSorted((one, other) => (one.file < other.file ? -1 : 1));
   }
 

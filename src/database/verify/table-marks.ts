@@ -32,10 +32,10 @@ export class TableMarks {
   readonly #runId: () => string | undefined;
   #known = new Map<string, { readonly stamp: string; readonly definition: Definition | undefined }>();
 
-  /** @param schemas names of letters, digits and `_`, which MariaDB does not encode */
+  /** @param schemas names of letters, digits, `_` and `-`, of which MariaDB encodes only the last in a folder's name */
   constructor(data: string, schemas: readonly string[], runId: () => string | undefined) {
     this.#data = data;
-    this.#schemas = schemas;
+    this.#schemas = schemas.map((schema) => schema.replaceAll('-', '@002d'));
     this.#runId = runId;
   }
 
