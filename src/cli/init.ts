@@ -87,8 +87,15 @@ async function writeFiles(folder: string, text: string): Promise<Map<string, str
   return missing;
 }
 
+function isUnusual(line: string): boolean {
+  return !/(^|\/)(\.holdfast|holdfast\.yaml|\.env)$/.test(line);
+}
+
 function describeIgnores(added: ReadonlyMap<string, readonly string[]>): string[] {
-  return [...added].map(([file, lines]) => `${file} written. Images no longer contain ${listed(lines)}.`);
+  return [...added].map(
+    ([file, lines]) =>
+      `${file} written. Images no longer contain ${listed(lines)}.${lines.some(isUnusual) ? ' If the program reads such a file, it must be in `files`.' : ''}`,
+  );
 }
 
 async function writeNew(path: string, text: string): Promise<void> {
@@ -131,7 +138,7 @@ function report({ text, notes, builds }: ComposeResult, next: readonly string[])
     ...section('Build these images, and push them where your cluster can pull them:', builds),
     ...section(
       onlyImages.length === 0
-        ? 'Read it through, then start it on this machine:'
+        ? 'Read it through, then start it on this machine. For a cluster, add --context . and use deploy instead of up:'
         : `A machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.\n` +
             'Read it through, then deploy it to your current cluster. Unless that is a local one, deploy also needs --registry HOST/PATH:',
       next,

@@ -104,7 +104,7 @@ interface IgnoreRules {
   mayInclude(folder: string): boolean;
 }
 
-function ignoreRules(text: string): IgnoreRules {
+export function ignoreRules(text: string): IgnoreRules {
   // Trimming also removes a byte order mark and carriage returns.
   const lines = text.split('\n').map((line) => line.trim());
   const matcher = (dockerignore as unknown as typeof dockerignore.default)({ ignorecase: false }).add(lines);

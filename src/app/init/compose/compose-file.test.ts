@@ -455,7 +455,7 @@ test('commands and mounted files keep their host names, and each HTTP port stays
         command: 'wait-for sql:3307 -- app',
         environment: { MAIL_HOST: 'mail', 'Mail:Password': 'hunter2' },
       },
-      admin: { image: 'adminer', ports: ['8081:8080'] },
+      admin: { image: 'adminer', ports: ['8080:8080'] },
       mail: { image: 'a/mail', profiles: ['dev'] },
       db: { ...DB, container_name: 'sql', command: '--port=3307' },
     }),
@@ -468,7 +468,7 @@ test('commands and mounted files keep their host names, and each HTTP port stays
   );
   assert.deepEqual(
     [at('database.hostNames'), at('database.hostPort'), at('services.admin.publish')],
-    [['db', 'sql'], 3307, 8081],
+    [['db', 'sql'], 3307, 8080],
   );
   assert.match(said, /MAIL_HOST: the host mail no longer exists/);
 });
@@ -615,7 +615,7 @@ test('whatever the Compose file says, the result is valid', async () => {
     envFiles: new Map(),
     dockerfiles: new Map(),
     sources: new Map(),
-    ignoredDotenvs: new Set<string>(),
+    ignoredFiles: new Set<string>(),
   };
   await fc.assert(
     fc.property(fc.dictionary(name, someService, { maxKeys: 3 }), async (services) => {
@@ -733,7 +733,7 @@ test('nginx and PHP-FPM both get the code, and only PHP gets its .env', async ()
   assert.deepEqual(at('services.blog.volumes'), { blog: { path: '/var/www/html' } });
 });
 
-test('a .env is mounted only if the image had it and the code reads it', async () => {
+test('a secret beside the code is mounted only if the image had it and the code reads it', async () => {
   const files = {
     ...project({ web: BUILT }),
     ...DOCKERFILE,
@@ -744,6 +744,9 @@ test('a .env is mounted only if the image had it and the code reads it', async (
     (await translate({ ...files, ...changes })).at('services.web.files');
   assert.deepEqual(await mounted({}), { '/app/.env': { file: '.env' } });
   assert.deepEqual(await mounted({ '.dockerignore': '**/.holdfast\n.env\n' }), await mounted({}));
+  assert.deepEqual(await mounted({ 'a.js': '', 'config/master.key': 'hunter2' }), {
+    '/app/config/master.key': { file: 'config/master.key' },
+  });
   assert.equal(await mounted({ 'a.js': 'process.env.KEY' }), undefined);
   assert.equal(await mounted({ '.dockerignore': '.env\n' }), undefined);
 });
@@ -783,20 +786,23 @@ test("code that has the database's address gets its name, and no command for a m
 test('what the code needs and a cluster lacks is named', async () => {
   const { at, said } = await translate({
     ...project({
-      ui: { build: './ui', ports: ['3000:3000'], stdin_open: true },
+      ui: { build: './ui', ports: ['3000:3000'], stdin_open: true, environment: ['API_PORT=8000'] },
       api: { build: './api', ports: ['8000:80'], tty: true },
     }),
     'ui/Dockerfile': 'FROM node\nCOPY . .\nRUN npm run build\nCMD npm start',
     'ui/package.json': '{ "dependencies": { "react-scripts": "5" } }',
     'ui/.env': 'REACT_APP_TITLE=Shop',
     'ui/src/orders.js': "fetch('http://localhost:8000/orders')",
+    'ui/src/users.js': "fetch('http://localhost:' + env.API_PORT)",
     'api/Dockerfile': 'FROM ruby',
     'api/start.rb': "puts 'See http://localhost:8000'",
   });
-  assert.deepEqual(said.match(/\w+: has localhost.*;/g), ['ui: has localhost:8000 in ui/src/orders.js;']);
+  assert.deepEqual(said.match(/\w+: has localhost.*;/g), [
+    'ui: has localhost:8000 in ui/src/orders.js, ui/src/users.js;',
+  ]);
   assert.deepEqual(said.match(/\w+(?=.command: the container starts only a prompt)/g), ['api']);
   assert.match(said, /ui.build: reads ui\/.env/);
-  assert.deepEqual(at('services.ui.env'), { CI: { value: 'true' } });
+  assert.deepEqual(at('services.ui.env.CI'), { value: 'true' });
 });
 
 test("the database's SQL files are imported in the image's order", async () => {

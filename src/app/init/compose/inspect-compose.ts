@@ -3,13 +3,14 @@ import { glob, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import type { Environment } from '../../../base/environment.ts';
 import { fileText } from '../../../base/file-text.ts';
+import { ignoreRules } from '../../build-context/context-entries.ts';
 import { readEnvFile } from '../../env-file.ts';
 import { readText } from '../../load.ts';
 import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './image-config.ts';
 import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';
 import { hasPlaceholder, withoutMarks } from './project/placeholder.ts';
-import { below, readSources, type SourceFiles } from './source-files.ts';
+import { below, readSources, SECRET_FILES, type SourceFiles } from './source-files.ts';
 
 export type PathFacts =
   /** A large or binary file has no text. */
@@ -27,8 +28,8 @@ export interface ComposeFacts extends Project {
   readonly dockerfiles: ReadonlyMap<string, string>;
   /** A sample of the code in the build contexts and the mounted folders. */
   readonly sources: SourceFiles;
-  /** The `.env` files that the project itself keeps out of its images. */
-  readonly ignoredDotenvs: ReadonlySet<string>;
+  /** The secret files that the project itself keeps out of its images. */
+  readonly ignoredFiles: ReadonlySet<string>;
   /** What each image declares, or why that is unknown. */
   readonly images: ReadonlyMap<string, ImageConfig | string>;
 }
@@ -75,15 +76,8 @@ export async function inspectCompose(
   };
   const codeFolders = services.flatMap((service) => codeFoldersOf(service, dockerfiles));
   const dotenvs = codeFolders.map((path) => join(path, '.env'));
-  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...dotenvs], inspect);
-  // The lines from `**/.holdfast` on are those that `init` has added.
-  const ignoring = await mapOf(
-    dotenvs,
-    async (path) =>
-      /^\s*(\*\*\/|\/|\*)?\.env\*?\s*$/m.exec(
-        (await read(join(path, '../.dockerignore')))?.split('**/.holdfast')[0] ?? '',
-      )?.[0],
-  );
+  const secretFiles = codeFolders.flatMap((path) => SECRET_FILES.map((name) => join(path, name)));
+  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...secretFiles], inspect);
   const inFolders = [...paths].flatMap(([path, found]) =>
     found.kind === 'folder' ? (found.files ?? []).map((file) => join(path, file)) : [],
   );
@@ -94,7 +88,7 @@ export async function inspectCompose(
     ...project,
     compose,
     sources: await readSources(folder, codeFolders),
-    ignoredDotenvs: new Set(ignoring.keys()),
+    ignoredFiles: await ignoredFiles(codeFolders, read),
     unread: others.filter((name) => !project.names.includes(name)),
     paths: new Map([...paths, ...(await mapOf(inFolders, inspect))]),
     envFiles: await mapOf([...envFiles, ...dotenvs], (path) =>
@@ -103,6 +97,20 @@ export async function inspectCompose(
     dockerfiles,
     images: await mapOf(images, async (image) => (image === 'scratch' ? {} : lookUpImage?.(image))),
   };
+}
+
+async function ignoredFiles(
+  folders: readonly string[],
+  read: (path: string) => Promise<string | undefined>,
+): Promise<Set<string>> {
+  const texts = await mapOf(folders, (path) => read(join(path, '.dockerignore')));
+  return new Set(
+    [...texts].flatMap(([path, text]) => {
+      // The lines from this one on are those that `init` has added.
+      const rules = ignoreRules(text.split('**/.holdfast')[0] ?? '');
+      return SECRET_FILES.filter((name) => rules.ignores(name)).map((name) => join(path, name));
+    }),
+  );
 }
 
 /** Returns the paths in the project from which a service may get code. */

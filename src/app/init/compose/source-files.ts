@@ -7,6 +7,8 @@ export type SourceFiles = ReadonlyMap<string, string>;
 
 export const CODE_FILE =
   /\.(php|[cm]?[jt]sx?|vue|svelte|html?|css|py|rb|ru|go|java|kt|cs|rs|pl|exs?|sh|jar|war|dll)$/;
+/** What frameworks read from beside their code. */
+export const SECRET_FILES: readonly string[] = ['.env', 'config/master.key'];
 const SETTINGS_FILE =
   /(^|\/)(artisan|Gemfile|go\.mod|requirements\.txt|(package|composer|config|appsettings.*)\.json|application.*\.(properties|ya?ml)|database\.yml)$/;
 const NOT_THE_APPLICATION =

@@ -7,7 +7,7 @@ import { dockerfileOf } from './image-config.ts';
 import { hasNoDatabaseClient, isRuntime, numericUser } from './known-images.ts';
 import { boundFiles } from './mounted-files.ts';
 import type { ComposeMount } from './project/compose-schema.ts';
-import { below, CODE_FILE, sourcesIn } from './source-files.ts';
+import { below, CODE_FILE, SECRET_FILES, sourcesIn } from './source-files.ts';
 import type { Keys, Peer, ServiceContext } from './translation.ts';
 
 type Context = Pick<ServiceContext, 'peer' | 'peers' | 'facts'>;
@@ -89,28 +89,30 @@ function ownerOf({ source, image }: Peer): string | undefined {
 const READS_DOTENV =
   /dotenv|["'/]\.env["']|\bdecouple\b|read_env|laravel|symfony|@nestjs\/config|"(prisma|next|nuxt|vite|react-scripts)"/i;
 
-/** Returns the entries of `files` for each `.env` that the code reads by itself. `init` keeps those out of images. */
-export function dotenvFiles(context: ServiceContext): Keys {
+/** Returns the entries of `files` for the secrets that the code reads from its own folder. `init` keeps those out of images. */
+export function secretFiles(context: ServiceContext): Keys {
   const { peer, facts, note } = context;
-  const { build, volumes = [] } = peer.source;
+  if (hasNoDatabaseClient(peer.image)) return {};
   const copied = copiedBy(peer);
-  if (hasNoDatabaseClient(peer.image) || copied.some(({ source }) => posix.basename(source) === '.env'))
-    return {};
-  const mounted = volumes.filter((mount) => holdsCode(mount, context) || isInImage(mount, context));
-  const isIgnored = facts.ignoredDotenvs.has(posix.join(build?.context ?? '.', '.env'));
-  const entries = [...(isIgnored ? [] : copied), ...mounted].flatMap(
-    ({ source = '', target }): [string, Keys][] => {
-      const [file, path] = [posix.join(source, '.env'), posix.resolve('/', target, '.env')];
-      const isRead =
-        facts.paths.get(file)?.kind === 'file' &&
-        sourcesIn(facts.sources, source).some(
-          ([name, text]) => name.endsWith('artisan') || READS_DOTENV.test(text),
-        );
-      if (isRead) note('', `gets ${file} as the file ${path}, because secrets stay out of the image`);
-      return isRead ? [[path, { file }]] : [];
-    },
+  const mounted = (peer.source.volumes ?? []).filter(
+    (mount) => holdsCode(mount, context) || isInImage(mount, context),
   );
+  const entries = SECRET_FILES.flatMap((name) => {
+    const isIgnored = facts.ignoredFiles.has(posix.join(peer.source.build?.context ?? '.', name));
+    return [...(isIgnored ? [] : copied), ...mounted].flatMap(({ source = '', target }): [string, Keys][] => {
+      const [file, path] = [posix.join(source, name), posix.resolve('/', target, name)];
+      if (facts.paths.get(file)?.kind !== 'file' || copied.some((copy) => copy.source === file)) return [];
+      if (name === '.env' && !readsDotenv(sourcesIn(facts.sources, source))) return [];
+      note('', `gets ${file} as the file ${path}, because secrets stay out of the image`);
+      return [[path, { file }]];
+    });
+  });
   return Object.fromEntries(entries);
+}
+
+/** Otherwise the file is only for Compose, and may have the secrets of other services. */
+function readsDotenv(sources: readonly (readonly [path: string, text: string])[]): boolean {
+  return sources.some(([path, text]) => path.endsWith('artisan') || READS_DOTENV.test(text));
 }
 
 /** Notes what the code needs and a cluster does not give it. */
@@ -126,8 +128,13 @@ function notePrompt({ peer, note }: ServiceContext): void {
   const start = [...(entrypoint ?? Entrypoint ?? []), ...(command ?? (entrypoint ? [] : Cmd) ?? [])].join(
     ' ',
   );
-  const isPrompt = /^(\S*entrypoint\S* )?(\/bin\/sh -c )?(\/bin\/)?(bash|sh|irb|node|python3?)$/.test(start);
-  if (isPrompt || (start === '' && /^(ruby|python|node|golang)(:|$)/.test(peer.image.name)))
+  const isPrompt = /^(\S*entrypoint\S* )?(\/bin\/sh -c )?(\/bin\/)?(bash|sh|irb|jshell|node|python3?)$/.test(
+    start,
+  );
+  if (
+    isPrompt ||
+    (start === '' && /^(ruby|python|node|golang|openjdk|eclipse-temurin)(:|$)/.test(peer.image.name))
+  )
     note(
       'command',
       'the container starts only a prompt, which exits without a terminal; set `command` to what you type there',
@@ -170,7 +177,11 @@ function noteBrowserAddresses({ peer, peers, facts, note }: ServiceContext): voi
   });
   for (const other of peers.filter((one) => one !== peer && one.isHttp)) {
     const port = other.ports[0]?.published;
-    const address = new RegExp(String.raw`//(localhost|127\.0\.0\.1):${port}\b`);
+    const names = Object.keys(peer.variables).filter(
+      (name) => /^\w+$/.test(name) && peer.variables[name] === String(port),
+    );
+    const forms = [port, ...names.map((name) => `.{1,30}${name}`)].join('|');
+    const address = new RegExp(String.raw`//(localhost|127\.0\.0\.1):(${forms})\b`);
     const places = [...texts, ['build.args', args] as const]
       .filter(
         ([path, text]) =>

@@ -22,6 +22,7 @@ import { translateService } from './translate-service.ts';
 import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
+const DEFAULT_ROUTER_PORT = 8080;
 
 export interface Translated {
   readonly file: Keys;
@@ -72,7 +73,7 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const file = {
     name: guess.name,
     services,
-    ...entryPoint(front ?? peers.find(({ isHttp }) => isHttp)),
+    ...entryPoint(front ?? peers.find(({ isHttp }) => isHttp), peers),
     ...defined({ database: database && translateDatabase(contextOf(database)), migrations }),
   };
   return {
@@ -158,11 +159,16 @@ function frontOf(peers: readonly Peer[]): Peer | undefined {
   return peers.filter((peer) => peer.isHttp && !isTool(peer.image)).toSorted((a, b) => rank(a) - rank(b))[0];
 }
 
-/** A machine's router keeps its default port if the published one would need root. */
-function entryPoint(front: Peer | undefined): Keys {
+/** A machine's router keeps its default port if the published one would need root, unless another service has that. */
+function entryPoint(front: Peer | undefined, peers: readonly Peer[]): Keys {
   if (front === undefined) return {};
-  const port = front.ports[0]?.published ?? 0;
-  return { routes: { '/': front.name }, ...(port < FIRST_UNPRIVILEGED_PORT ? {} : { router: { port } }) };
+  const routes = { '/': front.name };
+  const own = front.ports[0]?.published ?? 0;
+  if (own >= FIRST_UNPRIVILEGED_PORT) return { routes, router: { port: own } };
+  const taken = new Set(peers.flatMap(({ ports }) => ports.map(({ published }) => published)));
+  let port = DEFAULT_ROUTER_PORT;
+  while (taken.has(port)) port += 1;
+  return port === DEFAULT_ROUTER_PORT ? { routes } : { routes, router: { port } };
 }
 
 /** Mounts with the same source share a volume. */

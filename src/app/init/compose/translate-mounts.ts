@@ -9,7 +9,7 @@ import type { ComposeMount } from './project/compose-schema.ts';
 import { hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
 import { noteUnreachable } from './translate-addresses.ts';
 import { withoutUnset } from './translate-environment.ts';
-import { copiesOf, DATA_FOLDER, dotenvFiles, holdsCode, isInImage } from './translate-code.ts';
+import { copiesOf, DATA_FOLDER, holdsCode, isInImage, secretFiles } from './translate-code.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
 export function translateVolumes(context: ServiceContext): Keys {
@@ -125,7 +125,7 @@ export function translateFiles(context: ServiceContext): Keys {
       );
     return [[path, sourceOf(mounted, context)]];
   });
-  return { ...dotenvFiles(context), ...Object.fromEntries(entries) };
+  return { ...secretFiles(context), ...Object.fromEntries(entries) };
 }
 
 const MAY_HAVE_SECRET =
