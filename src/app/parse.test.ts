@@ -342,7 +342,7 @@ test('a worker gets no routes, health checks or sessions', () => {
 test('each key is validated by itself', () => {
   const cases: [text: string, start: string][] = [
     [withService('env: { PORT: { value: "1" } }'), '5:12  services.web.env.PORT: this name cannot be used'],
-    [withService('env: { a=b: { value: "1" } }'), '5:12  services.web.env.a=b: this name cannot be used'],
+    [withService('env: { a=b: { value: "1" } }'), '5:12  services.web.env."a=b": this name cannot be used'],
     [
       withService('env: { A: info }'),
       '5:15  services.web.env.A: expected the source of the value; for plain text write { value: ... }',

@@ -12,9 +12,11 @@ import { newUser, NODE, runProgram, succeeded, type NewUser } from './support/ne
 import { removeNamespace } from './support/remove-namespace.ts';
 
 const guide = await readFile(join(repository, 'docs/getting-started/from-compose-to-a-cluster.md'), 'utf8');
-const [DEPLOY = '', BRING_DATA = ''] = [...guide.matchAll(/^```sh\n([^]*?)^```$/gm)].map(
+const [INIT = '', APPLY = '', IMPORT = ''] = [...guide.matchAll(/^```sh\n([^]*?)^```$/gm)].map(
   ([, script]) => script,
 );
+const DEPLOY = INIT + APPLY;
+const BRING_DATA = IMPORT.replace('import files ./files', 'import uploads ./uploads');
 const WORDPRESS = 'localhost/holdfast-test/wordpress:1';
 const DOCKERFILE = `FROM ${NODE}\nWORKDIR /app\nCOPY . .\nEXPOSE 3000\nCMD ["node", "server.js"]\n`;
 

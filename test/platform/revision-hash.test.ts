@@ -80,6 +80,7 @@ const SAMPLES = [
   { other: 'value' },
   { OTHER: { value: '1' } },
   { '/other': { value: '1' } },
+  { '/other': { folder: 'other' } },
   { other: { path: '/other' } },
   { other: { port: 7 } },
   [{ secret: 'other' }],

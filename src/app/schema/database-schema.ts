@@ -151,7 +151,7 @@ export const database = group('topology and more', {
   upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
     .optional()
     .describe(
-      'The MariaDB series to which the data may be converted. On Kubernetes every upgrade needs it; on a machine only one to a series that Holdfast is not tested with.',
+      'The MariaDB series to which the data may be converted. A machine needs it only for an untested one.',
     ),
   image: imageName
     .optional()
