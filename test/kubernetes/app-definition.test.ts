@@ -84,7 +84,7 @@ const REFUSED: readonly (readonly [service: object, top: object, word: RegExp])[
   [{ env: { A: { secret: 'x' } } }, {}, /env\[A\]: .*secret together with key/],
   [{ env: { A: { from: 'HOME' } } }, {}, /env\[A\]: .*on a cluster write \{ secret: NAME, key: KEY \}/],
   [{ env: { PORT: { value: '1' } } }, {}, /services\[login\]\.env: .*PORT, HOST, INSTANCE, ROUTER_URL are/],
-  [{ env: { 'a-b': { value: '1' } } }, {}, /services\[login\]\.env: .*each name in this map must match/],
+  [{ env: { 'a=b': { value: '1' } } }, {}, /services\[login\]\.env: .*each name in this map must match/],
   [{ instances: { max: 1 } }, {}, /services\[login\]\.instances: .*max is less than min, which is 2/],
   [{ instances: { cpu: '70%' } }, {}, /services\[login\]: .*cpu and memory are for stateless services/],
   [{ instances: { cpu: '70' } }, {}, /services\.login\.instances\.cpu in body should match/],
