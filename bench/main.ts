@@ -14,6 +14,7 @@ import { databaseRest } from './database-rest.ts';
 import { database, galera } from './database.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
+import { firstUse } from './first-use.ts';
 import { handoff } from './handoff.ts';
 import { idle } from './idle.ts';
 import { importBench } from './import.ts';
@@ -25,6 +26,7 @@ import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
 import { lostNode } from './lost-node.ts';
 import { migration, migrationSize } from './migration.ts';
+import { operations, operationsCluster } from './operations.ts';
 import { overload } from './overload.ts';
 import { pods } from './pods.ts';
 import { reported, type Measurement } from './measurement.ts';
@@ -60,6 +62,8 @@ const benches: Readonly<Record<string, Bench>> = {
   handoff,
   size,
   tables,
+  operations,
+  'first-use': firstUse,
   ledger,
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,
@@ -86,6 +90,7 @@ const benches: Readonly<Record<string, Bench>> = {
   overload,
   'database-cluster': databaseCluster,
   kubernetes,
+  'operations-cluster': operationsCluster,
   pods,
   deploy,
   apps,
