@@ -133,7 +133,8 @@ async function kill(session: ServerSession, id: number): ReturnType<ServerActivi
 
 /** Returns when a table or view of the database was last created or altered, in ms since the epoch. `TRUNCATE` does not count. */
 export async function schemaChangedAt(data: string, database: string): Promise<number> {
-  const folder = join(data, database);
+  // This is how MariaDB writes a dash in a file name.
+  const folder = join(data, database.replaceAll('-', '@002d'));
   const files = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith('.frm'));
   const times = await Promise.all(
     files.map((name) =>
