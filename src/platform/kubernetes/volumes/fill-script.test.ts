@@ -76,7 +76,7 @@ test('a volume with data, a restore or an import in it is left alone', async (t)
 });
 
 test('another pod completes a copy that was killed at any step', async (t) => {
-  for (let step = 1; step <= 7; step += 1) {
+  for (let step = 1; step <= 6; step += 1) {
     const own = folders(t);
     const before = `steps=0; step() { steps=$((steps + 1)); [ $steps != ${step} ] || kill -9 $$; command "$@"; }
       mv() { step mv "$@"; }; sync() { step sync "$@"; }`;

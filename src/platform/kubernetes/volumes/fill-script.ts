@@ -19,6 +19,8 @@ is_empty() { [ -r . ] && each is_no_data .; }
 was_staged() { is_no_data "$1" || { exists "$staged/names/$1" && ! exists "$staged/files/$1"; }; }
 list() { : > "$own/names/$1" && { [ -L "$own/files/$1" ] || [ ! -d "$own/files/$1" ] || chmod u+w "$own/files/$1"; }; }
 move() { mv -nT "$staged/files/$1" "./$1" || ! exists "$staged/files/$1"; }
+# A process for each entry is slow, so one moves what it can first.
+move_all() { mv -n "$staged"/files/* . 2>/dev/null; each move "$staged/files"; }
 remove() { chmod -R u+rwX "$own"; rm -rf "$own"; } 2>/dev/null
 discard() { remove; mv -T "$1" "$own" 2>/dev/null; remove; }
 adopt() {
@@ -41,7 +43,7 @@ fill() {
     copy || { remove; [ -e "$staged" ] || ! is_empty; } || return
   fi
   if [ -e "$staged" ]; then
-    if each was_staged .; then each move "$staged/files" && sync -f . || return; fi
+    if each was_staged .; then move_all && sync -f . || return; fi
     discard "$staged"
   fi
   is_empty || for other in "$staged".*; do [ ! -e "$other" ] || discard "$other"; done
