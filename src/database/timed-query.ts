@@ -2,6 +2,7 @@
  * Runs a query with a timeout. The driver's own timer keeps running after the connection is lost, which keeps the
  * process alive. The driver also never settles a query whose connection is closed in the meantime.
  */
+import type { Socket } from 'node:net';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
 export interface TimedQuery {
@@ -21,7 +22,11 @@ export async function timedQuery(
   const { promise: ended, reject } = Promise.withResolvers<never>();
   const end = (reason: string): void => reject(Object.assign(new Error(reason), { fatal: true }));
   const onClosed = (): void => end('the connection was closed');
-  const timer = setTimeout(() => end(`no response within ${timeout} ms`), timeout);
+  const timer = setTimeout(() => {
+    // The driver's `destroy` only half-closes the socket, which would keep the process alive until the server responds.
+    (connection as { connection?: { stream: Socket } }).connection?.stream.unref();
+    end(`no response within ${timeout} ms`);
+  }, timeout);
   closed?.addEventListener('abort', onClosed);
   try {
     const [rows] = await Promise.race([connection.query<RowDataPacket[]>(sql, [...values]), ended]);
