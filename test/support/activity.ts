@@ -90,10 +90,15 @@ export async function blockerIsShownAndEnded(shop: Shop): Promise<void> {
   );
   assert.match(holder.instance ?? '', /web-/);
   assert.deepEqual(waiter.waitsFor, { lock: 'a row lock in orders', holders: [holder.id] });
+  // The second in the queue waits for the holder too, and so does a reader, which has no transaction id.
+  const queued = sql(shop, 'queued', 'SELECT id FROM orders WHERE id = 7 LOCK IN SHARE MODE');
+  await until('both wait', async () => (await top(shop)).connections[0]?.blocks.length === 2);
+  assert.deepEqual((await top(shop)).connections.at(-1)?.waitsFor, waiter.waitsFor);
   const text = await must(shop, 'database', 'top');
   assert.doesNotMatch(text, /hunter/);
   await must(shop, 'database', 'kill', /holdfast database kill (\S+)/.exec(text)?.[1] ?? assert.fail(text));
   assert.match(await waiting, /"affectedRows":1/);
+  assert.equal(await queued, '[{"id":7}]');
   assert.match(await sql(shop, 'holder', 'COMMIT'), /rolled back/);
   assert.equal(await sql(shop, 'holder', 'SELECT note FROM orders WHERE id = 7'), '[{"note":"hunter"}]');
   assert.equal((await shop.run('database', 'kill', holder.id)).code, 2);

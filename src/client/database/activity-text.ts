@@ -41,13 +41,12 @@ const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', bac
 /** Names the connections that hold up a migration or a backup. @param flags point its advice at a cluster */
 export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
   return connections.flatMap(({ owner, waitsFor }) => {
-    const [waiter, holders] = [
-      WAITERS[owner],
-      connections.filter(({ id }) => waitsFor?.holders.includes(id)),
-    ];
+    const waiter = WAITERS[owner];
+    if (waiter === undefined) return [];
+    const holders = connections.filter(({ id }) => waitsFor?.holders.includes(id));
     // The others finish by themselves, and a busy table always has some.
     const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
-    if (waiter === undefined || holder === undefined) return [];
+    if (holder === undefined) return [];
     const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
     const advice = holder.isInternal ? '' : ` To end it: holdfast database kill ${holder.id}${flags}`;
     return {

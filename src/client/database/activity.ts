@@ -78,6 +78,9 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
   const connections = listed.flatMap(({ server, found }) => {
     const idOf = (connection: number): string =>
       servers.length > 1 ? `${server}/${connection}` : String(connection);
+    const blocked = new Map<number, string[]>();
+    for (const { connection, waitsFor } of found)
+      for (const holder of waitsFor?.holders ?? []) blocked.getOrInsert(holder, []).push(idOf(connection));
     return found.map(({ host, waitsFor, ...one }): TopConnection => ({
       id: idOf(one.connection),
       server,
@@ -86,9 +89,7 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
         instance: instanceAt?.(host),
         waitsFor: waitsFor && { ...waitsFor, holders: waitsFor.holders.map(idOf) },
       }),
-      blocks: found
-        .filter((other) => other.waitsFor?.holders.includes(one.connection))
-        .map((other) => idOf(other.connection)),
+      blocks: blocked.get(one.connection) ?? [],
     }));
   });
   return {

@@ -1,6 +1,6 @@
 /** Reaches what the database does on this machine: the servers through their sockets, and the statistics in the SQL proxy. */
 import { join } from 'node:path';
-import { loadApp } from '../../app/load.ts';
+import type { App } from '../../app/model.ts';
 import { OperationError } from '../../base/errors.ts';
 import type { Account } from '../../database/accounts.ts';
 import { schemaChangedAt, serverActivity } from '../../database/activity/server-activity.ts';
@@ -19,19 +19,22 @@ import { findAppFolder, notRunning } from './app-folder.ts';
 export async function machineActivity(target: Target): Promise<ActivityAccess> {
   const { state } = await findAppFolder(target);
   const proxy = sqlProxyControl(state, target.interrupted);
-  const name = async (): Promise<string> => managedDatabase((await loadApp(target.app, target.cwd)).app).name;
+  // Loading the parser takes longer than the rest of `top` and `kill`.
+  const file = async (): Promise<App> =>
+    (await (await import('../../app/load.ts')).loadApp(target.app, target.cwd)).app;
   const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
     const records = (await ownRunningProcesses(state)).map(({ record }) => record);
-    if (!records.some(({ id }) => isDatabaseServer(id))) throw await notRunning({ state });
-    return records;
+    if (records.some(({ id }) => isDatabaseServer(id))) return records;
+    managedDatabase(await file());
+    throw await notRunning({ state });
   };
   const primary = async (): Promise<string> =>
     (await new FileLeaseStore(leaseFolder(state)).read().catch(() => undefined))?.primary ?? DATABASE;
   return {
     async servers() {
-      const [database, records, first] = [await name(), await running(), await primary()];
+      const [records, first] = [await running(), await primary()];
       const admin = (): Account =>
-        parseAccounts(database, readAccountFiles(join(state.generated, 'database'))).admin;
+        parseAccounts('', readAccountFiles(join(state.generated, 'database'))).admin;
       return records
         .filter(({ id }) => isDatabaseServer(id))
         .map(({ id, sessionPort }) => ({
@@ -51,7 +54,7 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
       return (host) => byPort[host.split(':').at(-1) ?? ''];
     },
     async queries(request) {
-      const { app } = await loadApp(target.app, target.cwd);
+      const app = await file();
       requireStatistics(app);
       const database = managedDatabase(app).name;
       if (!(await running()).some(({ id }) => id === SQL_PROXY))

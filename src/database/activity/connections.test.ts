@@ -15,7 +15,7 @@ const lock = (holder: number, mode: string, name = 'orders', type = 'Table metad
 });
 
 function waits(processes: Process[], locks: ReturnType<typeof lock>[]): Record<number, string> {
-  const found = connectionsOf({ processes, locks, rowWaits: [] });
+  const found = connectionsOf({ processes, locks, rowLocks: [] });
   return Object.fromEntries(
     found.map(({ connection, waitsFor }) => [connection, waitsFor?.holders.join() ?? '']),
   );
@@ -49,7 +49,7 @@ test('a migration that pauses between two attempts still waits', () => {
   const [, migration] = connectionsOf({
     processes: [process(1), paused],
     locks: [lock(1, 'SHARED_READ')],
-    rowWaits: [],
+    rowLocks: [],
   });
   assert.deepEqual(
     [migration?.statement, migration?.waitsFor],
@@ -72,7 +72,7 @@ test("a backup waits for a table lock, and is shown only then, unlike Holdfast's
   ];
   const locks = [lock(1, 'BACKUP_DDL', '', 'Backup lock'), lock(2, 'BACKUP_WAIT_FLUSH', '', 'Backup lock')];
   assert.deepEqual(waits(processes, locks), { 1: '', 2: '1', 4: '2' });
-  assert.equal(connectionsOf({ processes, locks, rowWaits: [] })[1]?.owner, 'backup');
+  assert.equal(connectionsOf({ processes, locks, rowLocks: [] })[1]?.owner, 'backup');
 });
 
 test('a named lock has its holder', () => {
@@ -83,5 +83,23 @@ test('a named lock has its holder', () => {
   assert.equal(
     waits([process(1), process(2, "SELECT GET_LOCK('cron', 9)", 'User lock'), process(3)], locks)[2],
     '1',
+  );
+});
+
+test('a queue for a row waits for those that have locked that row, also among readers that share the id 0', () => {
+  const locking = (id: number, transaction: string, requested = ''): Process => ({
+    ...process(id, requested && 'UPDATE orders SET a = 1'),
+    locking: { transaction, requested },
+  });
+  const processes = [
+    locking(1, '0'),
+    locking(2, '12', '12:5:3:2'),
+    locking(3, '0', '0:5:3:2'),
+    locking(4, '14', '14:5:3:9'),
+  ];
+  const rowLocks = ['0:5:3:2', '12:5:3:2', '12:5:3:9', '14:5:3:9'].map((id) => ({ id, table: 'orders' }));
+  assert.deepEqual(
+    connectionsOf({ processes, locks: [], rowLocks }).map(({ waitsFor }) => waitsFor?.holders),
+    [undefined, [1], [1], [2]],
   );
 });

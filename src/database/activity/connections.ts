@@ -15,6 +15,8 @@ export interface Process {
   readonly time: number;
   readonly sql: string;
   readonly transaction?: { readonly time: number; readonly rowsLocked: number; readonly rowsChanged: number };
+  /** Set if the transaction has InnoDB locks. Those that have only read all have the id 0. */
+  readonly locking?: { readonly transaction: string; readonly requested: string };
 }
 
 /** A metadata lock that is held. MariaDB does not list the requests that wait. */
@@ -26,10 +28,17 @@ export interface MetadataLock {
   readonly name: string;
 }
 
+/** An InnoDB lock that is waited for, or that is in a waiting request's way. */
+export interface RowLock {
+  /** The transaction's id, a colon, and what is locked. */
+  readonly id: string;
+  readonly table: string;
+}
+
 export interface ServerSnapshot {
   readonly processes: readonly Process[];
   readonly locks: readonly MetadataLock[];
-  readonly rowWaits: readonly { readonly waiter: number; readonly holder: number; readonly table: string }[];
+  readonly rowLocks: readonly RowLock[];
 }
 
 export interface ServerConnection extends Pick<Process, 'host' | 'time' | 'transaction'> {
@@ -56,28 +65,26 @@ const WANTS_TO_FREEZE = /^(?:flush|backup|set\b.*\bread_only)\b/i;
 const READS = /^[\s(]*(?:select|with|show|explain|analyze)\b/i;
 const CHANGES_TABLE = /^(?:alter|create|drop|rename|truncate|optimize|lock|flush|backup)\b/i;
 
+type Wait = ServerConnection['waitsFor'];
+type Shaped = Process & { readonly shape: string };
+
 /** Returns the connections that run a statement, have an open transaction, or hold a lock. */
-export function connectionsOf({ processes: listed, locks, rowWaits }: ServerSnapshot): ServerConnection[] {
-  const processes = listed.map(withoutPause);
+export function connectionsOf({ processes: listed, locks, rowLocks }: ServerSnapshot): ServerConnection[] {
+  const processes = listed.map(withoutPause).map((one) => ({ ...one, shape: statementShape(one.sql) }));
+  const [rowWait, metadataWait] = [rowWaits(processes, rowLocks), metadataWaits(processes, locks)];
+  const withLock = new Set(locks.map(({ holder }) => holder));
   const all = processes.map((process): ServerConnection => {
-    const { id, host, time, transaction, sql, state, command } = process;
-    const rows = rowWaits.filter(({ waiter }) => waiter === id);
-    const waitsFor =
-      rows[0] === undefined
-        ? metadataWait(process, processes, locks)
-        : { lock: `a row lock in ${rows[0].table}`, holders: rows.map(({ holder }) => holder) };
+    const { id, host, time, transaction, shape, state, command } = process;
+    const waitsFor = rowWait(process) ?? metadataWait(process);
     const holders = [...new Set(waitsFor?.holders)].filter((holder) => holder !== id);
-    const idle = idleState(
-      transaction !== undefined,
-      locks.some(({ holder }) => holder === id),
-    );
+    const idle = idleState(transaction !== undefined, withLock.has(id));
     return {
       connection: id,
       ...ownerOf(process),
       host,
       time,
       state: command === 'Sleep' ? idle : state || command,
-      statement: statementShape(sql),
+      statement: shape,
       ...defined({ transaction, waitsFor: waitsFor && { ...waitsFor, holders } }),
     };
   });
@@ -109,63 +116,79 @@ export function ownerOf({
   return { owner: serviceOf(user).replace(/^holdfast-(?:reader-|writer-)?/, ''), isInternal: false };
 }
 
-function metadataWait(
-  waiter: Process,
-  processes: readonly Process[],
-  locks: readonly MetadataLock[],
-): ServerConnection['waitsFor'] {
-  const others = locks.filter(({ holder }) => holder !== waiter.id);
-  const wait = (lock: string, held: readonly MetadataLock[]): ServerConnection['waitsFor'] => ({
-    lock,
-    holders: held.map(({ holder }) => holder),
-  });
-  if (waiter.state === 'User lock')
-    return wait(
-      'a named lock',
-      others.filter(({ type, name }) => type === 'User lock' && waiter.sql.includes(name)),
+/** A request waits for those that have a lock on its row. The requests ahead of it in the queue are not named, because they only wait too. */
+function rowWaits(processes: readonly Process[], locks: readonly RowLock[]): (waiter: Process) => Wait {
+  const placeOf = (id: string): string => id.slice(id.indexOf(':'));
+  const owners = Map.groupBy(processes, ({ locking }) => locking?.transaction);
+  const waits = new Map<string, Wait>();
+  for (const [place, same] of Map.groupBy(locks, ({ id }) => placeOf(id))) {
+    const holders = same.flatMap(({ id }) =>
+      (owners.get(id.slice(0, -place.length)) ?? []).filter(({ locking }) => locking?.requested !== id),
     );
-  if (waiter.state === 'Waiting for backup lock') {
-    const held = others.filter(({ type }) => type === 'Backup lock');
-    if (WANTS_TO_FREEZE.test(statementShape(waiter.sql))) return wait('a write or a table lock', held);
-    const frozen = held.filter(({ mode }) => FREEZES.test(mode));
-    const queued = processes.filter(({ sql }) => WANTS_TO_FREEZE.test(statementShape(sql)));
-    return {
-      lock: 'the global lock',
-      holders: frozen.length > 0 ? frozen.map(({ holder }) => holder) : queued.map(({ id }) => id),
-    };
+    waits.set(place, { lock: `a row lock in ${same[0]?.table}`, holders: holders.map(({ id }) => id) });
   }
-  return /^Waiting for (?:.* lock|table flush)$/.test(waiter.state)
-    ? tableWait(waiter, processes, locks)
-    : undefined;
+  return ({ locking }) => (locking?.requested ? waits.get(placeOf(locking.requested)) : undefined);
 }
 
-function tableWait(
-  waiter: Process,
-  processes: readonly Process[],
+/** Every connection may wait, so what is the same for all of them is worked out once. */
+function metadataWaits(
+  processes: readonly Shaped[],
   locks: readonly MetadataLock[],
-): ServerConnection['waitsFor'] {
-  const onTables = locks.filter(({ type, name }) => name !== '' && type !== 'User lock');
-  const wantedBy = ({ id, sql }: Process): Set<string> => {
-    const own = onTables.filter(({ holder, mode }) => holder === id && UPGRADABLE.test(mode));
-    const words = new Set(namesIn(sql));
-    return new Set([...own, ...onTables.filter(({ name }) => words.has(name))].map(({ name }) => name));
+): (waiter: Shaped) => Wait {
+  const ofType = Map.groupBy(locks, ({ type }) => type);
+  const freezers = processes.filter(({ shape }) => WANTS_TO_FREEZE.test(shape)).map(({ id }) => id);
+  const tableWait = tableWaits(processes, locks);
+  return (waiter) => {
+    const others = (type: string): MetadataLock[] =>
+      ofType.get(type)?.filter(({ holder }) => holder !== waiter.id) ?? [];
+    if (waiter.state === 'User lock')
+      return waitFor(
+        'a named lock',
+        others('User lock').filter(({ name }) => waiter.sql.includes(name)),
+      );
+    if (waiter.state !== 'Waiting for backup lock')
+      return /^Waiting for (?:.* lock|table flush)$/.test(waiter.state) ? tableWait(waiter) : undefined;
+    if (WANTS_TO_FREEZE.test(waiter.shape)) return waitFor('a write or a table lock', others('Backup lock'));
+    const frozen = others('Backup lock').filter(({ mode }) => FREEZES.test(mode));
+    return frozen.length > 0
+      ? waitFor('the global lock', frozen)
+      : { lock: 'the global lock', holders: freezers };
   };
-  const [tables, shape] = [wantedBy(waiter), statementShape(waiter.sql)];
-  const held = onTables.filter(({ holder, name }) => holder !== waiter.id && tables.has(name));
-  const stops = READS.test(shape) ? STOPS_READS : STOPS_WRITES;
-  const holders = CHANGES_TABLE.test(shape) ? held : held.filter(({ mode }) => stops.test(mode));
+}
+
+function waitFor(lock: string, held: readonly MetadataLock[]): Wait {
+  return { lock, holders: held.map(({ holder }) => holder) };
+}
+
+function tableWaits(processes: readonly Shaped[], locks: readonly MetadataLock[]): (waiter: Shaped) => Wait {
+  const onTables = locks.filter(({ type, name }) => name !== '' && type !== 'User lock');
+  const [byName, byHolder] = [
+    Map.groupBy(onTables, ({ name }) => name),
+    Map.groupBy(onTables, ({ holder }) => holder),
+  ];
+  const wantedBy = ({ id, sql }: Process): Set<string> => {
+    const own = byHolder.get(id)?.filter(({ mode }) => UPGRADABLE.test(mode)) ?? [];
+    return new Set([...own.map(({ name }) => name), ...namesIn(sql).filter((name) => byName.has(name))]);
+  };
+  const changes = processes
+    .filter(({ state, shape }) => state === TABLE_WAIT && CHANGES_TABLE.test(shape))
+    .map((one) => ({ id: one.id, tables: wantedBy(one) }));
   const lock = (names: Iterable<string>): string =>
     `a lock on ${[...new Set(names)].join(', ') || 'a table'}`;
-  if (holders.length > 0)
-    return { lock: lock(holders.map(({ name }) => name)), holders: holders.map(({ holder }) => holder) };
-  // A request that waits keeps later ones out. A view or a trigger hides the table, so then each such request is named.
-  const queued = processes.filter(
-    ({ id, state, sql }) =>
-      id !== waiter.id && state === TABLE_WAIT && CHANGES_TABLE.test(statementShape(sql)),
-  );
-  const ahead = queued.filter((one) => !wantedBy(one).isDisjointFrom(tables));
-  const first = ahead.length > 0 ? ahead : queued;
-  return { lock: lock(first.flatMap((one) => [...wantedBy(one)])), holders: first.map(({ id }) => id) };
+  return (waiter) => {
+    const tables = wantedBy(waiter);
+    const held = [...tables]
+      .flatMap((name) => byName.get(name) ?? [])
+      .filter(({ holder }) => holder !== waiter.id);
+    const stops = READS.test(waiter.shape) ? STOPS_READS : STOPS_WRITES;
+    const holders = CHANGES_TABLE.test(waiter.shape) ? held : held.filter(({ mode }) => stops.test(mode));
+    if (holders.length > 0) return waitFor(lock(holders.map(({ name }) => name)), holders);
+    // A request that waits keeps later ones out. A view or a trigger hides the table, so then each such request is named.
+    const queued = changes.filter(({ id }) => id !== waiter.id);
+    const ahead = queued.filter((one) => !one.tables.isDisjointFrom(tables));
+    const first = ahead.length > 0 ? ahead : queued;
+    return { lock: lock(first.flatMap((one) => [...one.tables])), holders: first.map(({ id }) => id) };
+  };
 }
 
 /** Values are left out, because a text in a row is no table. */

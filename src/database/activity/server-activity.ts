@@ -33,13 +33,11 @@ const PROCESSES = `SELECT ID, QUERY_ID, USER, HOST, COMMAND, STATE, TIME_MS, LEF
   FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID()`;
 /** `trx_started` is in the system's time zone. */
 const TRANSACTIONS = `SELECT trx_mysql_thread_id AS id, trx_rows_locked AS locked, trx_rows_modified AS changed,
+    CAST(trx_id AS CHAR) AS trx, trx_lock_structs AS structs, trx_requested_lock_id AS requested,
     TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS seconds
   FROM information_schema.INNODB_TRX`;
-const ROW_WAITS = `SELECT waiting.trx_mysql_thread_id AS waiter, holding.trx_mysql_thread_id AS holder, lock_table AS name
-  FROM information_schema.INNODB_LOCK_WAITS
-  JOIN information_schema.INNODB_TRX AS waiting ON waiting.trx_requested_lock_id = requested_lock_id
-  JOIN information_schema.INNODB_TRX AS holding ON holding.trx_id = blocking_trx_id AND holding.trx_lock_structs > 0
-  JOIN information_schema.INNODB_LOCKS ON lock_id = requested_lock_id`;
+/** `INNODB_LOCK_WAITS` has a row for each pair in a queue, and joining it keeps a server busy for minutes when a thousand wait. */
+const ROW_LOCKS = 'SELECT lock_id, lock_table FROM information_schema.INNODB_LOCKS';
 const LOCKS =
   'SELECT THREAD_ID, LOCK_TYPE, LOCK_MODE, TABLE_SCHEMA, TABLE_NAME FROM information_schema.METADATA_LOCK_INFO';
 
@@ -55,15 +53,15 @@ export function serverActivity(socketPath: string, admin: () => Account): Server
 }
 
 async function snapshotOf(session: ServerSession): Promise<ServerSnapshot> {
+  // InnoDB serves both from one snapshot if the second follows within 100 ms.
   const transactions = new Map((await session.rows(TRANSACTIONS)).map((row) => [Number(row['id']), row]));
+  const rowLocks = (await session.rows(ROW_LOCKS)).map(({ lock_id: id, lock_table: name }) => ({
+    id: String(id),
+    table: /`\.`(.*?)`/.exec(String(name))?.[1] ?? String(name),
+  }));
   const processes = (await session.rows(PROCESSES)).map((row) =>
     processOf(row, transactions.get(Number(row['ID']))),
   );
-  const rowWaits = (await session.rows(ROW_WAITS)).map(({ waiter, holder, name }) => ({
-    waiter: Number(waiter),
-    holder: Number(holder),
-    table: /`\.`(.*?)`/.exec(String(name))?.[1] ?? String(name),
-  }));
   // A server of the previous release lacks the plugin until it restarts.
   const locks = await session.rows(LOCKS).catch((error: unknown) => {
     if (errorNumber(error) !== UNKNOWN_TABLE) throw error;
@@ -71,7 +69,7 @@ async function snapshotOf(session: ServerSession): Promise<ServerSnapshot> {
   });
   return {
     processes,
-    rowWaits,
+    rowLocks,
     locks: locks.map((row) => ({
       holder: Number(row['THREAD_ID']),
       type: String(row['LOCK_TYPE']),
@@ -96,6 +94,12 @@ function processOf(row: ServerRow, transaction?: ServerRow): Process {
         time: Number(transaction['seconds']) * 1_000,
         rowsLocked: Number(transaction['locked']),
         rowsChanged: Number(transaction['changed']),
+      },
+    }),
+    ...(Number(transaction?.['structs']) > 0 && {
+      locking: {
+        transaction: String(transaction?.['trx']),
+        requested: String(transaction?.['requested'] ?? ''),
       },
     }),
   };
