@@ -8,6 +8,7 @@ import { stringify } from 'yaml';
 import { orUndefined } from '../src/base/or-undefined.ts';
 import { pollUntil } from '../src/base/poll.ts';
 import type { Top } from '../src/client/database/activity.ts';
+import type { Status } from '../src/platform/status.ts';
 import { buildImages } from '../test/kubernetes/support/cluster.ts';
 import { DeployedFolder } from '../test/kubernetes/support/deployed-folder.ts';
 import { startHoldfast } from '../test/kubernetes/support/holdfast.ts';
@@ -24,6 +25,7 @@ import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';
 const USUAL = { connections: 100, statements: 200, services: 2, accounts: 5, scripts: 5, megabytes: 10 };
 const ROWS_PER_SCRIPT = 2_000;
 const RUNS = 3;
+const SERVERS = 3;
 /** The SQL proxy reports its statements this often, in ms. */
 const REPORT_INTERVAL = 4_000;
 const COMMAND_TIMEOUT = 120_000;
@@ -116,13 +118,14 @@ async function measureOn(
 const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>> = {
   async connections(shop, { connections: to }) {
     await shop.growth.measure('connect', () => shop.ask('open', { to }));
-    await shop.sql('SET @cart = #', 0, to);
+    await shop.sql("SET time_zone = '+01:00'", 0, to);
     await shop.time('top.idle', ['database', 'top'], RUNS);
+    const write = (): Promise<void> => shop.sql('UPDATE orders SET note = NOW(6) WHERE id = #', 0, to);
+    await shop.growth.measure('write', write);
     await shop.untilHealthy();
-    await shop.growth.measure('switchover', async () => {
-      await shop.must('database', 'switchover');
-      await shop.sql('UPDATE orders SET note = @cart WHERE id = #', 0, to);
-    });
+    await shop.time('switchover', ['database', 'switchover']);
+    await shop.growth.measure('write-after-switchover', write);
+    await shop.untilHealthy();
   },
 
   /** One open transaction holds everybody up: behind a request for the whole table, and then directly on a row. */
@@ -146,6 +149,8 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
         blocker = connections[0].id;
       };
       await shop.growth.measure(`top.${lock}-lock`, top, RUNS);
+      if (shop.isMachine)
+        await shop.client(`processlist.${lock}-lock`, await shop.urlOf('web'), 'SHOW FULL PROCESSLIST');
       await shop.time(`kill.${lock}-lock`, ['database', 'kill', blocker]);
       await shop.ask('start', { sql: 'ROLLBACK', to: 1 });
       await shop.ask('start', { sql: 'UNLOCK TABLES', from: 1, to: 2 });
@@ -181,13 +186,9 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
     const open = (): Promise<Served> => shop.serve('database', 'tunnel', '--login', 'migrator');
     await shop.growth.measure('tunnel.open', async () => (await open())[Symbol.asyncDispose]());
     await using tunnel = await open();
-    const { port, username, password } = tunnel.url;
-    const env = { ...process.env, MYSQL_PWD: decodeURIComponent(password) };
-    const login = ['--no-defaults', '--host=127.0.0.1', `--port=${port}`, `--user=${username}`, 'shop'];
     const read = `SELECT REPEAT('x', 1000) FROM seq_1_to_${megabytes * 1_000}`;
-    const client = (): Promise<unknown> =>
-      promisify(execFile)('mariadb', [...login, '--quick', '-e', read], { env, maxBuffer: Infinity });
-    await shop.growth.measure('tunnel.read', client, RUNS);
+    await shop.client('tunnel.read', tunnel.url, read);
+    if (shop.isMachine) await shop.client('direct.read', await shop.urlOf('migrator'), read);
   },
 
   async services(shop, { services }) {
@@ -220,6 +221,8 @@ interface Served extends AsyncDisposable {
 
 class Shop {
   readonly growth: Growth;
+  /** Only there can the `mariadb` client reach the database directly, as a peer. */
+  readonly isMachine: boolean;
   readonly #platform: Platform;
   #size = { services: 1, accounts: 0, scripts: 1 };
   #url = '';
@@ -227,6 +230,7 @@ class Shop {
   constructor(platform: Platform, growth: Growth) {
     this.#platform = platform;
     this.growth = growth;
+    this.isMachine = platform.flags.length === 0;
   }
 
   async start(): Promise<void> {
@@ -239,7 +243,7 @@ class Shop {
   }
 
   async write(change: Partial<Size>): Promise<void> {
-    const { folder, flags, processes } = this.#platform;
+    const { folder, processes } = this.#platform;
     const { services, accounts, scripts } = (this.#size = { ...this.#size, ...change });
     const named = (count: number, name: string, value: object): object =>
       Object.fromEntries(Array.from({ length: count }, (_, n) => [`${name}${n}`, value]));
@@ -253,13 +257,14 @@ class Shop {
     const worker = { ...processes.worker, port: 'none', databaseAccount: false, instances: { min: 1 } };
     const file = {
       name: 'shop',
-      router: flags.length === 0 ? { port: 0 } : { instances: 1 },
+      router: this.isMachine ? { port: 0 } : { instances: 1 },
       services: {
         web: { ...processes.web, instances: { min: 1 } },
         ...named(services - 1, 'worker', worker),
       },
       database: {
         topology: 'replication',
+        instances: SERVERS,
         memory: '128Mi',
         settings: { max_connections: 3_000 },
         accounts: named(accounts, 'person', { access: 'read' }),
@@ -289,6 +294,19 @@ class Shop {
     return this.growth.measure(name, () => this.must(...words), runs);
   }
 
+  async urlOf(login: string): Promise<URL> {
+    return new URL(await this.must('database', 'url', '--login', login));
+  }
+
+  /** Times a statement in the `mariadb` client. */
+  client(name: string, { port, username, password }: URL, sql: string): Promise<void> {
+    const env = { ...process.env, MYSQL_PWD: decodeURIComponent(password) };
+    const args = ['--no-defaults', '--host=127.0.0.1', `--port=${port}`, `--user=${username}`, '--quick'];
+    const run = (): Promise<unknown> =>
+      promisify(execFile)('mariadb', [...args, '-e', sql, 'shop'], { env, maxBuffer: Infinity });
+    return this.growth.measure(name, run, RUNS);
+  }
+
   /** Starts a command that prints a URL, and runs until it is interrupted. */
   async serve(...words: readonly string[]): Promise<Served> {
     const running = this.run(...words);
@@ -305,9 +323,13 @@ class Shop {
   }
 
   async untilHealthy(): Promise<void> {
-    const isHealthy = async (): Promise<boolean> => (await this.run('database', 'status').result).code === 0;
-    if (!(await pollUntil(isHealthy, { interval: 500, timeout: COMMAND_TIMEOUT / 4 })))
-      await this.must('database', 'status');
+    const isHealthy = async (): Promise<boolean> => {
+      const { database } = JSON.parse((await this.run('status', '--json').result).stdout) as Status;
+      const isReady = database.members?.filter(({ state }) => state === 'ready').length === SERVERS;
+      return isReady && (await this.run('database', 'status').result).code === 0;
+    };
+    if (!(await pollUntil(isHealthy, { interval: 500, timeout: COMMAND_TIMEOUT / 2 })))
+      throw new Error('the database does not become redundant');
   }
 
   async ask(path: string, query: Record<string, string | number> = {}): Promise<string[]> {
