@@ -16,3 +16,12 @@ export const headTable = 'holdfast_ledger_head';
 export const sequencerTable = 'holdfast_ledger_sequencer';
 
 export const ledgerTables: readonly string[] = [itemTable, entryTable, nodeTable, headTable, sequencerTable];
+
+/** Returns a row if an application has inserted an item that has no number yet. */
+export const FIND_SUBMISSION = `SELECT 1 FROM ${itemTable} WHERE queued = 1 LIMIT 1`;
+
+/** How often an idle ledger looks for such an item, in ms. */
+export const SUBMISSION_POLL_MS = 100;
+
+/** Ends when there is such an item, or after 50 polls. It holds no lock and no snapshot between them. */
+export const AWAIT_SUBMISSION = `BEGIN NOT ATOMIC DECLARE polls INT DEFAULT 0; WHILE polls < 50 AND NOT EXISTS (${FIND_SUBMISSION}) DO SET polls = polls + 1 + SLEEP(${SUBMISSION_POLL_MS / 1_000}); END WHILE; END`;

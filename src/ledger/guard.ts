@@ -56,6 +56,9 @@ export class LogGuard {
     return this.#store.mostLogs;
   }
 
+  /** Called when a check becomes due. */
+  onCheckDue: (() => void) | undefined;
+
   get isCheckDue(): boolean {
     return this.#nextCheck !== undefined;
   }
@@ -63,6 +66,7 @@ export class LogGuard {
   /** Asks the sequencer for another check. Resolves with the logs that diverge in a check that starts after this call. */
   requestCheck(): Promise<readonly Divergence[]> {
     this.#nextCheck ??= Promise.withResolvers();
+    this.onCheckDue?.();
     // Most callers do not wait for the result, and the sequencer reports a check that fails.
     this.#nextCheck.promise.catch(() => undefined);
     return this.#nextCheck.promise;

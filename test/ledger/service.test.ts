@@ -7,7 +7,7 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
-import { createConnection, type Connection } from 'mysql2/promise';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import {
   LedgerConflictError,
   LedgerRefusedError,
@@ -18,7 +18,13 @@ import {
   type Ledger,
   type NewEntry,
 } from '../../src/ledger/client/index.ts';
-import { entryTable, headTable, itemTable, sequencerTable } from '../../src/database/ledger-tables.ts';
+import {
+  AWAIT_SUBMISSION,
+  entryTable,
+  headTable,
+  itemTable,
+  sequencerTable,
+} from '../../src/database/ledger-tables.ts';
 import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
 import { eventually } from '../support/haproxy.ts';
 import { freePort } from '../support/free-port.ts';
@@ -150,6 +156,22 @@ describe('the ledger', () => {
     });
     for (const index of [0, 1, 2]) await ledger.append(`crowd-${index}`, { key: 'a', payload: '' });
     assert.equal((await Promise.all(firsts)).filter(Boolean).length, 1_200);
+  });
+
+  it('waits for inserted rows in the server while it is idle, without a lock, even after that wait was killed', async () => {
+    const waiting = 'SELECT ID AS id FROM information_schema.PROCESSLIST WHERE INFO = ?';
+    const waiter = async (): Promise<unknown> =>
+      (await database.query<RowDataPacket[]>(waiting, [AWAIT_SUBMISSION]))[0][0]?.['id'];
+    await eventually('it waits', async () => (await waiter()) !== undefined);
+    await database.query(`LOCK TABLES ${itemTable} WRITE WAIT 1`);
+    await database.query('UNLOCK TABLES');
+    await database.query('KILL ?', [await waiter()]).catch(() => undefined);
+    await database.query(`INSERT INTO ${itemTable} (log, entry_key, payload) VALUES ('idle', 'a', 'b')`);
+    const head = `SELECT size FROM ${headTable} WHERE log = 'idle'`;
+    await eventually(
+      'it is numbered',
+      async () => (await database.query<RowDataPacket[]>(head))[0].length > 0,
+    );
   });
 
   it('makes only a key that an open transaction holds wait', async () => {

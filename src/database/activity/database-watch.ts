@@ -7,6 +7,7 @@ import {
 } from 'mysql2/promise';
 import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
+import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { closeConnection } from '../close-connection.ts';
 import { databaseUse, type ProcessListEntry, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
@@ -78,7 +79,9 @@ export class DatabaseWatch {
       const rows = await this.#query<ProcessListRow>(`${PROCESS_LIST}${only}`, values);
       if (rows !== undefined)
         samples.push(
-          rows.map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
+          rows
+            .filter(({ statement }) => statement !== AWAIT_SUBMISSION)
+            .map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
         );
       await sleep(SAMPLE_INTERVALS[samples.length % SAMPLE_INTERVALS.length] ?? 0, end);
     }

@@ -1,4 +1,5 @@
-/** The single connection through which a sequencer writes. */
+/** A sequencer's connection. It writes through only one. */
+import type { Socket } from 'node:net';
 import { createConnection, type Connection, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { connectionOptions } from '../../database/connection-url.ts';
@@ -45,7 +46,8 @@ export class LedgerSession implements Statements {
     this.connection = connection;
   }
 
-  static async open(url: string): Promise<LedgerSession> {
+  /** @param more statements that change further settings of the session */
+  static async open(url: string, more: readonly string[] = []): Promise<LedgerSession> {
     const connection = await createConnection({
       ...connectionOptions(url),
       enableKeepAlive: true,
@@ -57,7 +59,7 @@ export class LedgerSession implements Statements {
     // A lost connection also fails the statement that is running, or the next one.
     connection.on('error', () => undefined);
     const session = new LedgerSession(connection);
-    for (const setting of SETTINGS) await session.change(setting);
+    for (const setting of [...SETTINGS, ...more]) await session.change(setting);
     await session.change(SYNCED_READS).catch((error: unknown) => {
       if (!isWithoutGalera(error)) throw error;
     });
@@ -89,6 +91,12 @@ export class LedgerSession implements Statements {
   /** Closes the connection immediately, which rolls back any open transaction. */
   close(): void {
     this.connection.destroy();
+  }
+
+  /** Unlike `close`, this does not leave the socket open, and the process alive, until a running statement has ended. */
+  cut(): void {
+    this.close();
+    (this.connection as unknown as { connection: { stream: Socket } }).connection.stream.destroy();
   }
 }
 

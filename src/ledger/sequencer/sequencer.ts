@@ -9,7 +9,7 @@ import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
-import { itemTable } from '../../database/ledger-tables.ts';
+import { FIND_SUBMISSION } from '../../database/ledger-tables.ts';
 import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
 import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';
@@ -23,6 +23,7 @@ import {
   type SequencerLease,
 } from './lease.ts';
 import type { HeadChange } from './number-entries.ts';
+import { SubmissionWatch } from './submission-watch.ts';
 
 export type SequencerState =
   | { readonly state: 'starting' }
@@ -49,9 +50,10 @@ export interface SequencerDependencies {
 /** The batch sizes for HTTP entries and for inserted rows. Larger batches are no faster. */
 const MOST_AT_ONCE = 1_000;
 const MOST_SUBMITTED = 500;
-/** The polling intervals for rows that applications have inserted, while busy and while idle, in ms. */
+/** The polling interval for rows that applications have inserted while the ledger is busy, in ms. */
 const BUSY_POLL_MS = 5;
-const IDLE_POLL_MS = 100;
+/** An idle sequencer wakes only to renew its lease, at this interval in ms. Every server has to apply that write. */
+const IDLE_RENEWAL_MS = 2 * RENEW_EVERY;
 /** How long polling stays fast after the last entry, in ms. */
 const BUSY_FOR = 5_000;
 /** The delay between attempts to become the leader, in ms. */
@@ -69,6 +71,7 @@ export class Sequencer {
 
   /** Runs until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.#parts.queue.wake(), { once: true });
     while (!signal.aborted) {
       const role = await this.#serve(signal).catch((error: unknown) => {
         const problem = messageOf(error);
@@ -128,7 +131,8 @@ export class Sequencer {
 
   /** Returns true if a check is due, after which it continues to lead. */
   async #lead(session: LedgerSession, lease: SequencerLease, signal: AbortSignal): Promise<boolean> {
-    const { queue, guard, clock } = this.#parts;
+    const { url, queue, guard, clock } = this.#parts;
+    using watch = new SubmissionWatch(url, () => queue.wake());
     const writer = new BatchWriter(session, (log, tree) => guard.trusts(log, tree));
     let [renewedAt, busyAt] = [0, 0];
     while (!signal.aborted) {
@@ -139,10 +143,17 @@ export class Sequencer {
       const isDue = queue.length > 0 || (await isSubmitted(session));
       if (isDue) busyAt = clock();
       const hasWritten = isDue && (await this.#number(session, writer, lease));
-      if (!hasWritten) await queue.next(clock() - busyAt < BUSY_FOR ? BUSY_POLL_MS : IDLE_POLL_MS);
+      if (!hasWritten && !signal.aborted) await this.#pause(watch, { renewedAt, busyAt });
       if (guard.isCheckDue) return true;
     }
     return false;
+  }
+
+  async #pause(watch: SubmissionWatch, last: { renewedAt: number; busyAt: number }): Promise<void> {
+    const { queue, guard, clock } = this.#parts;
+    if (clock() - last.busyAt < BUSY_FOR || guard.isCheckDue) return queue.next(BUSY_POLL_MS);
+    watch.start();
+    return queue.next(Math.max(0, last.renewedAt + IDLE_RENEWAL_MS - clock()));
   }
 
   /** @returns whether a log has grown */
@@ -221,5 +232,5 @@ function settle(
 }
 
 async function isSubmitted(session: LedgerSession): Promise<boolean> {
-  return (await session.rows(`SELECT 1 FROM ${itemTable} WHERE queued = 1 LIMIT 1`)).length > 0;
+  return (await session.rows(FIND_SUBMISSION)).length > 0;
 }

@@ -2,7 +2,7 @@
  * Shares database reads among all followers. A follower at the end of its log costs no query, and followers at the same
  * entry share one. Only a few queries run at once, so followers never exhaust the connections.
  */
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { Entry } from '../entry.ts';
 import type { LogReader } from '../log-reader.ts';
 
@@ -36,7 +36,7 @@ export class Followers {
       // While the database is down, followers stay connected and wait.
       const heads = await this.#reader.heads([...this.#waiters.keys()]).catch(() => []);
       for (const { log, size } of heads) this.noteSize(log, size);
-      await sleep(POLL_MS, signal);
+      await sleep(untilTick(POLL_MS), signal);
     }
   }
 

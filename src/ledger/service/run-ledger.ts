@@ -4,7 +4,7 @@ import type { Server } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import type { Log, LogLevel } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import { signingKey } from '../checkpoint.ts';
 import type { CheckpointStore } from '../checkpoint-store.ts';
 import { eraseToken } from '../erase-token.ts';
@@ -32,6 +32,7 @@ export async function runLedger(
   const { databaseUrl: url, host, port, address, instance, app } = settings;
   const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new GrowthNotifier()];
   const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
+  guard.onCheckDue = () => queue.wake();
   const followers = new Followers(reader);
   const metrics = new LedgerMetrics();
   let state: SequencerState = { state: 'starting' };
@@ -108,7 +109,7 @@ async function keepCheckpoints(
     const problem = await update().then(() => '', messageOf);
     if (problem !== '' && problem !== logged) log(problem, 'warn');
     logged = problem;
-    await sleep(checkpoints.saveEveryMs, signal);
+    await sleep(untilTick(checkpoints.saveEveryMs), signal);
   }
   await guard.save().catch((error: unknown) => log(messageOf(error), 'warn'));
 }

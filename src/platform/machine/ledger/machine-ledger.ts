@@ -5,6 +5,7 @@ import { sendMessage } from '../../../protocol/send-message.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
+import { SMALL_MALLOC } from '../../../base/small-heap.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../../observation.ts';
 import { ownBuild } from '../../../base/own-build.ts';
@@ -73,6 +74,7 @@ export class MachineLedger {
         cwd: state.root,
         output: logFile(state.logs, LEDGER),
         env: {
+          ...SMALL_MALLOC,
           PATH: searchPath,
           NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
           DATABASE_URL: databaseUrl,
