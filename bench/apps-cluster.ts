@@ -138,6 +138,8 @@ export class LocalController implements AsyncDisposable {
       HOME: process.env['HOME'],
       ...(await mallocSettings(cluster)),
       KUBECONFIG: beside(cluster, 'controller.kubeconfig'),
+      // With a node of its own, it probes the others.
+      NODE_NAME: 'controller',
       HOLDFAST_HEALTH_PORT: String(port),
       HOLDFAST_IMAGE: 'localhost/holdfast:test',
       HOLDFAST_DATABASE_IMAGE: 'localhost/holdfast-database:test',

@@ -56,7 +56,7 @@ async function serve(host: string, port: number, answer: Answer): Promise<Server
       request.on('data', (piece: Buffer) => (text += piece.toString()));
       request.once('end', () => {
         const body = JSON.parse(text || '{}') as Parameters<Answer>[1];
-        response.end(JSON.stringify(answer(`${request.method} ${request.url}`, body)));
+        response.writeHead(200).end(JSON.stringify(answer(`${request.method} ${request.url}`, body)));
       });
     },
   );

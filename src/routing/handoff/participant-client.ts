@@ -6,6 +6,7 @@ import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
 import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
+import { PollConnection } from './poll-connection.ts';
 
 /**
  * This equals the time after which an instance counts as unresponsive, so that a late response is not cut off before
@@ -54,9 +55,16 @@ export interface HandoffRequest {
   readonly as: 'owner' | 'second';
 }
 
-/** @throws OperationError when the request fails or the response is invalid */
-export async function fetchParticipantState(url: string, token: string): Promise<ParticipantState> {
-  return stateResponse.parse(await getJson(`${url}/state`, token, STATE_TIMEOUT_MS));
+/** Returns a function that polls an instance, and throws when the request fails or the response is invalid. */
+export function statePoller(url: string, token: string): () => Promise<ParticipantState> {
+  let connection: PollConnection | undefined;
+  return async () => {
+    connection ??= new PollConnection(`${url}/state`, `Bearer ${token}`, STATE_TIMEOUT_MS);
+    const text = await connection.get();
+    return stateResponse.parse(
+      text === undefined ? await getJson(`${url}/state`, token, STATE_TIMEOUT_MS) : JSON.parse(text),
+    );
+  };
 }
 
 /**

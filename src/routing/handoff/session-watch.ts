@@ -8,9 +8,9 @@
 import { OperationError } from '../../base/errors.ts';
 import { untilTick } from '../../base/sleep.ts';
 import {
-  fetchParticipantState,
   fetchTableEpoch,
   isConnectionRefused,
+  statePoller,
   type ParticipantState,
 } from './participant-client.ts';
 
@@ -73,6 +73,7 @@ interface PollState {
   /** Since when it has counted as unresponsive. */
   silentSince: number | undefined;
   asking: Promise<void> | undefined;
+  poller?: { readonly url: string; readonly token: string; readonly poll: () => Promise<ParticipantState> };
 }
 
 export class SessionWatch {
@@ -156,7 +157,9 @@ export class SessionWatch {
 
   async #pollOne(state: PollState, { url, token, newest: newestNow }: PollTarget): Promise<void> {
     try {
-      const answer = await fetchParticipantState(url, token);
+      if (state.poller?.url !== url || state.poller.token !== token)
+        state.poller = { url, token, poll: statePoller(url, token) };
+      const answer = await state.poller.poll();
       const newest = newestNow();
       if (answer.epoch > Math.max(newest, state.answer?.epoch ?? 0)) await assertKnown(answer, url, token);
       const now = this.#polledMs;

@@ -1,6 +1,6 @@
 /** Polls the agents of an application's database servers, in the background, for how full their volumes are. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../../base/sleep.ts';
+import { sleep, untilTick } from '../../../base/sleep.ts';
 
 const INTERVAL_MS = 10_000;
 
@@ -63,7 +63,7 @@ export class VolumeWatch {
         polled.filling = filling;
         wake(app);
       }
-      await sleep(INTERVAL_MS, signal, { ref: false });
+      await sleep(untilTick(INTERVAL_MS), signal, { ref: false });
     }
   }
 }
