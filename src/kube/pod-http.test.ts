@@ -25,6 +25,17 @@ test('a request goes through a forwarded port, which closes afterwards', async (
   await closed;
 });
 
+test('the port closes with the response, and does not wait for the node', { timeout: 60_000 }, async () => {
+  let closed: Promise<unknown> | undefined;
+  const forward = async (_: unknown, stream: Duplex) => {
+    stream.resume().write('HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok');
+    await (closed = once(stream, 'close'));
+    return undefined;
+  };
+  assert.equal(await (await fetchFromPod({ forward, open }, to, request)).text(), 'ok');
+  await closed;
+});
+
 test('the proxy is used only if no port is forwarded', async () => {
   const through = async (forward: () => Promise<string | undefined>) =>
     (await fetchFromPod({ forward, open }, to, request)).text();

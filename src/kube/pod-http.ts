@@ -52,7 +52,8 @@ export function forwardedFetch(
       resolve(response);
       sent.destroy();
     };
-    sent.once('response', (response) => resolve(toResponse(response)));
+    // containerd keeps a forwarded port for a second after the pod has closed it, and a command would wait for that.
+    sent.once('response', (response) => resolve(toResponse(response.once('close', () => far.destroy()))));
     sent.on('error', (error) => reject(signal?.aborted === true ? signal.reason : error)).end(body);
     client.forward(to, far).then(
       (problem) => {
