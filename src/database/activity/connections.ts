@@ -1,6 +1,7 @@
 /** Lists what a server's connections do, and works out who blocks whom. Pure. */
 import { defined } from '../../base/defined.ts';
 import { adminUser, migratorUser, serviceOf } from '../accounts.ts';
+import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { pausedStatement } from './lock-retry.ts';
 import { statementShape } from './statement-shape.ts';
 
@@ -109,6 +110,8 @@ export function ownerOf({
   user,
   sql,
 }: Pick<Process, 'user' | 'sql'>): Pick<ServerConnection, 'owner' | 'isInternal'> {
+  // The idle ledger waits in one long statement.
+  if (user === migratorUser && sql === AWAIT_SUBMISSION) return { owner: 'holdfast', isInternal: true };
   if (user === migratorUser) return { owner: 'migrator', isInternal: false };
   if (user === adminUser) return { owner: /^backup\b/i.test(sql) ? 'backup' : 'holdfast', isInternal: true };
   if (/^(?:system user|event_scheduler|holdfast-replica-.*|holdfast-heartbeat)$/.test(user))
