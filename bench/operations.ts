@@ -111,6 +111,7 @@ async function measureOn(
     await shop.ask('open', { to: 2 });
     for (const [part, measure] of Object.entries(PARTS))
       if (CHOSEN?.includes(part) !== false) await measure(shop, size);
+    if (process.env['SHOW_OUTPUT']) progress(await shop.must('logs', 'database'));
   }
   return growth.measurements(`operations.${name}`);
 }
@@ -154,7 +155,8 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
       await shop.time(`kill.${lock}-lock`, ['database', 'kill', blocker]);
       await shop.ask('start', { sql: 'ROLLBACK', to: 1 });
       await shop.ask('start', { sql: 'UNLOCK TABLES', from: 1, to: 2 });
-      await shop.ask('errors');
+      const errors = new Set(await shop.ask('errors'));
+      if (errors.size > 0) shop.growth.progress(`the service has got: ${[...errors].join('; ')}`);
     }
   },
 
