@@ -9,7 +9,6 @@ import { version } from '../../src/base/own-build.ts';
 import { resolveBuild } from '../../src/client/kubernetes/deploy/images/build-context.ts';
 import { buildCommand } from '../../src/client/kubernetes/deploy/images/builder.ts';
 import {
-  BASE,
   CACHE,
   HOME_FILES,
   installPackage,
@@ -21,13 +20,15 @@ import { cachedProgram } from './programs.ts';
 import { clusterFolder } from './run-script.ts';
 
 const PROGRAMS = {
-  holdfast: ['haproxy -v'],
+  holdfast: ['haproxy -v', '/bin/busybox true'],
   'holdfast-database': [
     'haproxy -v',
     'mariadbd --version',
     'mariadb-backup --version',
     'mariadb-binlog --version',
     'mariadb-dump --version',
+    '/opt/holdfast-mariadb/11.8/bin/mariadbd --version',
+    '/opt/holdfast-mariadb/10.11/bin/mariadbd --version',
   ],
 };
 
@@ -61,7 +62,7 @@ test('the images build for arm64, and their programs start', async () => {
   const run = async (...command: string[]): Promise<string> =>
     succeeded(await runProgram(command, { cwd, env })).stdout.trim();
   for (const [target, programs] of Object.entries(PROGRAMS)) {
-    const args = { BASE: `${BASE}-arm64`, NODE: `${NODE}-arm64` };
+    const args = { BASE: 'localhost/holdfast-test/debian:13-arm64', NODE: `${NODE}-arm64` };
     const build = { context: '.', dockerfile: 'dist/image/Containerfile', target, args };
     const image = `localhost/${target}:arm64`;
     await run(

@@ -12,7 +12,7 @@ import { builderFolder } from './builder.ts';
 import type { DesiredImage } from './desired-images.ts';
 
 /** Holdfast's own images have the same base, so the nodes have its layer. It provides `cp`. */
-const BASE = 'docker.io/library/debian:bookworm-slim';
+const BASE = 'docker.io/library/debian:trixie-slim';
 /** Without a RUN instruction, a build for another platform needs no emulation. */
 const DOCKERFILE = `ARG BASE=${BASE}\nFROM \${BASE}\nCOPY migrations /migrations\nUSER 10001:10001\n`;
 
