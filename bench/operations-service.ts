@@ -5,21 +5,28 @@ import { createConnection, type Connection } from 'mysql2/promise';
 const { DATABASE_URL: uri = '', PORT, HOST } = process.env;
 /** Fewer than the listen backlog. */
 const LOGINS_AT_ONCE = 50;
-const connections: Connection[] = [];
+let connections: Connection[] = [];
+const lost = new WeakSet<Connection>();
 const running: Promise<unknown>[] = [];
 
 async function respond({ pathname, searchParams }: URL): Promise<unknown> {
   const [from, to] = [Number(searchParams.get('from')), Number(searchParams.get('to'))];
-  if (pathname === '/open')
+  if (pathname === '/open') {
+    connections = connections.filter((one) => !lost.has(one));
     while (connections.length < to) {
       const length = Math.min(LOGINS_AT_ONCE, to - connections.length);
       const opened = await Promise.all(Array.from({ length }, () => createConnection(uri)));
-      connections.push(...opened.map((one) => one.on('error', () => undefined)));
+      connections.push(...opened.map((one) => one.on('error', () => lost.add(one))));
     }
+  }
   if (pathname === '/start')
     for (const [at, connection] of connections.slice(from, to).entries()) {
       const sql = searchParams.get('sql')?.replaceAll('#', String(from + at)) ?? '';
-      running.push(connection.query(sql).then(() => undefined, String));
+      const failed = (error: Error & { fatal?: boolean }): string => {
+        if (error.fatal === true) lost.add(connection);
+        return error.message;
+      };
+      running.push(connection.query(sql).then(() => undefined, failed));
     }
   return pathname === '/errors' ? (await Promise.all(running.splice(0))).filter(Boolean) : [];
 }

@@ -111,7 +111,6 @@ async function measureOn(
     await shop.ask('open', { to: 2 });
     for (const [part, measure] of Object.entries(PARTS))
       if (CHOSEN?.includes(part) !== false) await measure(shop, size);
-    if (process.env['SHOW_OUTPUT']) progress(await shop.must('logs', 'database'));
   }
   return growth.measurements(`operations.${name}`);
 }
@@ -124,6 +123,7 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
     const write = (): Promise<void> => shop.sql('UPDATE orders SET note = NOW(6) WHERE id = #', 0, to);
     await shop.growth.measure('write', write);
     await shop.untilHealthy();
+    await shop.ask('open', { to });
     await shop.time('switchover', ['database', 'switchover']);
     await shop.growth.measure('write-after-switchover', write);
     await shop.untilHealthy();
