@@ -62,8 +62,8 @@ export function sumOf(parts: readonly Figures[]): Figures {
     sum.count += count;
     sum.time += time;
     sum.examination = examination ?? sum.examination;
-    for (const [bucket, size] of Object.entries(buckets))
-      sum.buckets[bucket] = (sum.buckets[bucket] ?? 0) + size;
+    for (const bucket of Object.keys(buckets))
+      sum.buckets[bucket] = (sum.buckets[bucket] ?? 0) + (buckets[bucket] ?? 0);
   }
   return sum;
 }

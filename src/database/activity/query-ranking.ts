@@ -65,28 +65,47 @@ export function rankQueries(
     .filter(([name]) => (service ?? name) === name)
     .flatMap(([, statements]) => {
       const changeOf = changesIn(statements, (one) => store.firstSeen(one), schemaChangedAt);
-      return statements.flatMap((one) => rank(one, now - span, changeOf));
+      return statements
+        .filter(({ shape }) => id === undefined || idOf(shape) === id)
+        .map((stored) => ({ stored, periods: stored.periods.filter(({ to }) => to > now - span) }))
+        .filter(({ periods }) => periods.some(({ count }) => count > 0))
+        .map((one) => ({
+          ...one,
+          time: total(one.periods.map(({ time }) => time)),
+          change: changeOf(one.stored),
+        }));
     })
-    .filter((one) => (id ?? one.id) === one.id)
     .toSorted((a, b) => b.time - a.time);
   const changed = ranked.slice(limit).filter(({ change }) => change !== undefined);
   return {
     from: Math.max(store.since, now - span),
-    queries: [...ranked.slice(0, limit), ...changed.slice(0, MOST_CHANGES)],
+    // This runs in a process that carries SQL, so only the listed statements get their percentiles.
+    queries: [...ranked.slice(0, limit), ...changed.slice(0, MOST_CHANGES)].map(
+      ({ stored, periods, change }) => describe(stored, periods, change),
+    ),
     statements: ranked.length,
-    time: total(ranked.map(({ time }) => time)),
+    time: rounded(total(ranked.map(({ time }) => time))),
   };
 }
 
 type ChangeOf = (statement: StoredStatement) => Change | undefined;
 
-function rank(stored: StoredStatement, since: number, changeOf: ChangeOf): RankedQuery[] {
+function idOf(shape: string): string {
+  return shortDigest(shape).slice(0, ID_LENGTH);
+}
+
+function describe(stored: StoredStatement, recent: readonly Period[], change?: Change): RankedQuery {
   const { service, version, shape, periods } = stored;
-  const figures = sumOf(periods.filter(({ to }) => to > since));
-  if (figures.count === 0) return [];
+  const figures = sumOf(recent);
   figures.examination ??= periods.findLast(({ examination }) => examination !== undefined)?.examination;
-  const about = { id: shortDigest(shape).slice(0, ID_LENGTH), service, version, statement: shape };
-  return [{ ...about, ...performanceOf(figures), ...defined({ change: changeOf(stored) }) }];
+  return {
+    id: idOf(shape),
+    service,
+    version,
+    statement: shape,
+    ...performanceOf(figures),
+    ...defined({ change }),
+  };
 }
 
 /** Compares the newest version, since the last schema change, with the version before it and with its own earlier figures. */
