@@ -3,17 +3,20 @@
  * every acknowledged write. HOLDFAST_POWER_CUTS sets how often, for all topologies together, and HOLDFAST_SEED the order and the pauses.
  */
 import assert from 'node:assert/strict';
-import { readdir, truncate } from 'node:fs/promises';
+import { readdir, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { writeStamp } from '../../src/database/data-stamp.ts';
 import { needsOperator } from '../../src/database/recovery/data-report.ts';
 import { serverPaths } from '../../src/database/server/server-config.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import { until } from './command.ts';
 import { contradictions, rowsAt } from './kept-writes.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
+import { rolesOf } from './roles.ts';
 import { keepsWrites } from './under-writes.ts';
+import { redundant } from './volumes.ts';
 import type { Writers } from './writers.ts';
 
 const CUTS = Number(process.env['HOLDFAST_POWER_CUTS'] ?? 10);
@@ -73,6 +76,29 @@ test('replicas whose unsynced files a power cut has emptied continue without a c
     await recovery(database, writers);
     await database.complete();
     assert.doesNotMatch(database.logs(), /clones the data/);
+  }));
+
+test('logs that end within an event hang neither the replay of a relay log nor a clone', () =>
+  keepsWrites(async (database) => {
+    const { standby, third } = await rolesOf(database);
+    for (const [id, logs] of [
+      [standby, /^relay\.\d+$/],
+      [third, /^binlog\.\d+$/],
+    ] as const) {
+      const agent = database.agents.get(id);
+      database.killServer(id);
+      agent?.kill('SIGKILL');
+      await agent?.ended;
+      const { data } = serverPaths(join(database.folder, id));
+      const names = (await readdir(data)).filter((name) => logs.test(name));
+      const last = join(data, names.toSorted().at(-1) ?? '');
+      await truncate(last, (await stat(last)).size - 5);
+      if (id === third)
+        await writeStamp(join(database.folder, id), { history: 'another', epoch: 1, isSingle: false });
+      database.start(id);
+      await redundant(database);
+    }
+    assert.doesNotMatch(database.logs(), /can't be saved/);
   }));
 
 /** @returns a description of the kills */

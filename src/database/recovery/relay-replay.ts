@@ -9,10 +9,12 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import { withSilenceLimit } from '../../base/silence-limit.ts';
 import type { Account } from '../accounts.ts';
 import { sequenceOf } from '../replication/gtid.ts';
+import { appliedPosition } from '../replication/replication-sql.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { startTool, withLogin, type ToolEnvironment } from '../server/tools.ts';
 import { relayStart } from './relay-start.ts';
+import { TORN_END, unlessTorn } from './torn-log.ts';
 
 /** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;
@@ -40,19 +42,22 @@ export async function relayLogs(folder: string): Promise<string[]> {
   return names.sort().map((name) => join(data, name));
 }
 
-/** @throws OperationError if the relay log could not be applied completely */
+/**
+ * A torn last transaction was not acknowledged, unless the host has crashed, which the caller checks.
+ * @throws OperationError if the relay log could not be applied completely
+ */
 export async function replayRelayLog(server: ServerSession, options: RelayReplayOptions): Promise<void> {
   const logs = await relayLogs(options.folder);
   if (logs.length === 0) return;
   const applied = await server.text('@@GLOBAL.gtid_slave_pos');
-  const { files, offset } = await relayStart(logs, sequenceOf(applied));
+  const { files, offset, last } = await relayStart(logs, sequenceOf(applied));
   const packet = Number(await server.text('@@GLOBAL.max_allowed_packet'));
   await server.rows('SET GLOBAL max_allowed_packet = ?', [LARGEST_PACKET]);
   const apply = (signal: AbortSignal, progress: () => void): Promise<void> =>
     withLogin(options, options.admin, options.socketPath, async (login) => {
       const from = applied === '' ? [] : [`--start-position=${applied}`];
       const reader = startTool(
-        ['mariadb-binlog', '--no-defaults', '--force-read', `--offset=${offset}`, ...from, ...files],
+        ['mariadb-binlog', '--no-defaults', `--offset=${offset}`, ...from, ...files],
         options,
         signal,
       );
@@ -67,16 +72,18 @@ export async function replayRelayLog(server: ServerSession, options: RelayReplay
         throw new OperationError('the relay log could not be piped to the server');
       const [, said, answered] = await Promise.all([
         pipeline(stdout.on('data', progress), stdin),
-        reader.done.catch(unlessApplied),
+        reader.done.catch(unlessApplied).catch(unlessTorn),
         client.done,
       ]);
       const wrong = `${said}\n${answered}`
         .split('\n')
-        .filter((line) => line.trim() !== '' && !HARMLESS.test(line));
+        .filter((line) => line.trim() !== '' && !HARMLESS.test(line) && !TORN_END.test(line));
       if (wrong.length > 0) throw new OperationError(wrong.join('; '));
     });
   try {
     await withSilenceLimit(SILENCE_MS, apply, options.activity);
+    if (sequenceOf(await appliedPosition(server)) < last - 1)
+      throw new OperationError('a relay log is torn, and later ones follow it');
   } finally {
     await server.rows('SET GLOBAL max_allowed_packet = ?', [packet]);
     // What was applied before a failure must not be requested again. A fresh clone has no binary log yet.

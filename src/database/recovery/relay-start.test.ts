@@ -32,6 +32,7 @@ test('a replay starts after the last split transaction, and only if the server h
   assert.equal(await startOf('f1rc f2rc', 0), 'f1rc f2rc');
   assert.equal(await startOf('frc2rc f3rc', 1), '2rc f3rc');
   assert.equal(await startOf('f1r frc f2rc', 2), '2rc');
+  await assert.rejects(startOf('f f3rc f4rc', 1), /begins after/);
   for (const logs of ['frc3rc', 'frc', 'f1rc2r frc3rc', 'frc2r frc3rc'])
     await assert.rejects(startOf(logs, 1), /split/, logs);
 });

@@ -20,19 +20,29 @@ const [GTID, SEQUENCE_BYTES] = [162, 8];
 
 /**
  * @param applied the sequence number of the last transaction that the server has
- * @throws OperationError if a transaction that is split may not have been applied
+ * @returns also the sequence number with which the last file of transactions begins, or 0
+ * @throws OperationError if a transaction that is split, or that precedes the files, may not have been applied
  */
-export async function relayStart(files: readonly string[], applied: number): Promise<RelayStart> {
+export async function relayStart(
+  files: readonly string[],
+  applied: number,
+): Promise<RelayStart & { readonly last: number }> {
   let start: RelayStart | undefined = { files, offset: 0 };
+  const firsts: number[] = [];
   for (const [index, file] of files.entries()) {
     const { continues, offset, sequence } = await beforeFirstGtid(file);
+    if (Number.isFinite(sequence)) firsts.push(sequence);
     if (continues) start = undefined;
     if (sequence <= applied + 1) start ??= { files: files.slice(index), offset };
   }
-  if (start !== undefined) return start;
-  throw new OperationError(
-    'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
-  );
+  if (start === undefined)
+    throw new OperationError(
+      'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
+    );
+  // MariaDB deletes a relay log once it is applied, and a crash of the host can undo that work.
+  if ((firsts[0] ?? 0) > applied + 1)
+    throw new OperationError('the relay log begins after a transaction that the server lacks');
+  return { ...start, last: firsts.at(-1) ?? 0 };
 }
 
 /** The sequence number is infinite if no transaction begins in the file. */

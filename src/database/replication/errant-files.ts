@@ -10,20 +10,15 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { unlessTorn } from '../recovery/torn-log.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { startTool, type ToolEnvironment } from '../server/tools.ts';
 import { transactionsIn, errantTail, type GtidComparison } from './errant-transactions.ts';
 
 /** The interval between scans of the folder, in ms. */
 const SCAN_INTERVAL = 1_000;
-/** A binary log with errant transactions may be out of GTID order, and that of a killed server may be truncated. */
-const READER = [
-  'mariadb-binlog',
-  '--no-defaults',
-  '--force-read',
-  '--skip-gtid-strict-mode',
-  '--base64-output=decode-rows',
-];
+/** A binary log with errant transactions may be out of GTID order. */
+const READER = ['mariadb-binlog', '--no-defaults', '--skip-gtid-strict-mode', '--base64-output=decode-rows'];
 
 export interface ErrantFilesDependencies extends ToolEnvironment {
   /** The server's own folder. */
@@ -123,9 +118,11 @@ export class ErrantFiles {
       '-- This is for reading. Changed rows are the lines with ###, in which @1 is the first column.\n';
     try {
       await writeFile(unfinished, head, { mode: 0o600 });
-      await this.#read(['--verbose', `--start-position=${offset}`, ...logs], (text) =>
-        pipeline(text, createWriteStream(unfinished, { flags: 'a', flush: true })),
-      );
+      // The reader stops at a torn end, so each file gets its own.
+      for (const [index, log] of logs.entries())
+        await this.#read(['--verbose', ...(index === 0 ? [`--start-position=${offset}`] : []), log], (text) =>
+          pipeline(text, createWriteStream(unfinished, { flags: 'a', flush: true })),
+        );
       await rename(unfinished, file);
       return file;
     } finally {
@@ -137,7 +134,7 @@ export class ErrantFiles {
     const { child, done } = startTool([...READER, ...args], this.#deps, this.#deps.signal);
     try {
       if (child.stdout === null) throw new OperationError('mariadb-binlog has no output');
-      return (await Promise.all([take(child.stdout), done]))[0];
+      return (await Promise.all([take(child.stdout), done.catch(unlessTorn)]))[0];
     } finally {
       child.kill();
     }
