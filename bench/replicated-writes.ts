@@ -1,7 +1,8 @@
 /**
- * Compares single-row INSERTs through Holdfast with stock MariaDB. The setups between the two add one difference each, which shows
- * what it costs. Only one setup runs at a time, so that idle agents take no CPU from the baseline.
+ * Compares single-row INSERTs through `DATABASE_URL` with those to stock MariaDB. Only one setup runs at a time, so that idle agents take no
+ * CPU from the baseline.
  */
+import type { SeveralServers } from '../src/app/several-servers.ts';
 import { pollUntil } from '../src/base/poll.ts';
 import type { Bench } from './bench.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';
@@ -10,70 +11,56 @@ import { holdfast, runSql, stockGalera, stockReplication, type StartServers } fr
 
 const CLIENTS = [1, 8, 64];
 /** The variables allow a quick trial run. */
-const TURNS = Number(process.env['WRITE_TURNS'] ?? 3);
-const SECONDS = Number(process.env['WRITE_SECONDS'] ?? 20);
-const BASELINE = 'stock';
-const GOAL_RATIOS = { sustained: 1 / 0.95, latency: 1.1 };
+const TURNS = Number(process.env['WRITE_TURNS'] ?? 5);
+const SECONDS = Number(process.env['WRITE_SECONDS'] ?? 5);
+/** The proxy's code has to be compiled, and the replicas have to be relaxed, as in any running application. */
+const WARM_UP_SECONDS = 3;
 const WORKLOAD = ['oltp_insert', '--table-size=1', '--create-secondary=off'];
 const LAST_ROW = 'SELECT MAX(id) FROM sbtest1';
-const REPLICA_BINLOG = '--log-slave-updates';
 
-interface Turn {
-  readonly setup: string;
-  readonly clients: number;
-  /** The µs per row, until the last server has applied them. A backlog therefore gains nothing. */
-  readonly sustained: number;
-  /** The mean, in ms. */
-  readonly latency: number;
-  /** The seconds that the replicas needed after the last write. */
-  readonly backlog: number;
-}
+/** The µs per row until the last one is acknowledged, and until every server has applied it. */
+type Turn = Readonly<Record<'clients' | 'acknowledged' | 'applied', number>>;
 
-export const replicationWrites = compareWrites('replication', [
-  stockReplication(BASELINE),
-  stockReplication('replica-binlog', [REPLICA_BINLOG]),
-  stockReplication('parallel-apply', [
-    REPLICA_BINLOG,
-    '--slave-parallel-threads=32',
-    '--slave-parallel-mode=conservative',
-  ]),
-  holdfast('replication'),
-]);
+export const replicationWrites = compareWrites('replication', stockReplication());
+export const galeraWrites = compareWrites('galera', stockGalera());
 
-export const galeraWrites = compareWrites('galera', [stockGalera(BASELINE), holdfast('galera')]);
-
-function compareWrites(topology: string, setups: readonly StartServers[]): Bench {
+function compareWrites(topology: SeveralServers, stock: StartServers): Bench {
   return {
     title: `sustained INSERTs with ${topology}, beside stock MariaDB`,
     async run(progress) {
-      const turns: Turn[] = [];
+      const [own, peer]: [Turn[], Turn[]] = [[], []];
+      const setups = [
+        ['stock', stock, peer],
+        ['Holdfast', holdfast(topology), own],
+      ] as const;
       for (let round = 0; round < TURNS; round += 1)
-        for (const start of setups)
+        for (const [name, start, turns] of setups)
           for await (const turn of turnsOf(start)) {
-            const { setup, clients, sustained, latency, backlog } = turn;
+            const [acknowledged, applied] = [format(1e6 / turn.acknowledged), format(1e6 / turn.applied)];
             progress(
-              `${setup}, ${clients} clients: ${format(1e6 / sustained)}/s, ${latency} ms, ${format(backlog)} s behind`,
+              `${name}, ${turn.clients} clients: ${acknowledged}/s acknowledged, ${applied}/s applied`,
             );
             turns.push(turn);
           }
-      return measurementsOf(topology, turns);
+      return CLIENTS.flatMap((clients) => measurementsOf(topology, clients, own, peer));
     },
   };
 }
 
 async function* turnsOf(start: StartServers): AsyncGenerator<Turn> {
   await using resources = new AsyncDisposableStack();
-  const { writeUrls, adminUrls } = await start(resources);
-  await sysbench(Object.values(writeUrls)[0] ?? '', [...WORKLOAD, 'prepare']);
-  for (const clients of CLIENTS)
-    for (const [setup, url] of Object.entries(writeUrls)) {
-      const report = await sysbench(url, [...WORKLOAD, `--threads=${clients}`, `--time=${SECONDS}`, 'run']);
-      const figure = (label: string): number =>
-        Number(new RegExp(`${label}:\\s+([\\d.]+)`).exec(report)?.[1]);
-      const backlog = await catchUp(adminUrls);
-      const sustained = (1e6 * (figure('total time') + backlog)) / figure('transactions');
-      yield { setup, clients, sustained, latency: figure('avg'), backlog };
-    }
+  const { writeUrl, adminUrls } = await start(resources);
+  const write = (clients: number, seconds: number): Promise<string> =>
+    sysbench(writeUrl, [...WORKLOAD, `--threads=${clients}`, `--time=${seconds}`, 'run']);
+  await sysbench(writeUrl, [...WORKLOAD, 'prepare']);
+  await write(1, WARM_UP_SECONDS);
+  for (const clients of CLIENTS) {
+    const report = await write(clients, SECONDS);
+    const figure = (label: string): number => Number(new RegExp(`${label}:\\s+([\\d.]+)`).exec(report)?.[1]);
+    const perRow = (seconds: number): number => (1e6 * seconds) / figure('transactions');
+    const time = figure('total time');
+    yield { clients, acknowledged: perRow(time), applied: perRow(time + (await catchUp(adminUrls))) };
+  }
 }
 
 /** Returns the seconds until every replica has the primary's last row. */
@@ -88,23 +75,24 @@ async function catchUp([primary = '', ...replicas]: readonly string[]): Promise<
   return (performance.now() - began) / 1000;
 }
 
-function measurementsOf(topology: string, turns: readonly Turn[]): Measurement[] {
-  const { peers = [], others = [] } = Object.groupBy(turns, ({ setup }) =>
-    setup === BASELINE ? 'peers' : 'others',
-  );
-  const groups = Map.groupBy(others, ({ setup, clients }) => `${topology}-writes.${setup}.${clients}`);
-  return [...groups].flatMap(([name, group]) =>
-    (['sustained', 'latency'] as const).map((figure) => {
-      const own = group.map((turn) => turn[figure]);
-      const peer = peers.filter(({ clients }) => clients === group[0]?.clients).map((turn) => turn[figure]);
-      return {
-        name: `${name}.${figure}`,
-        value: median(own),
-        unit: figure === 'latency' ? 'ms' : 'µs',
-        peer: median(peer),
-        ...(group[0]?.setup === 'proxy' && { goal: GOAL_RATIOS[figure] * median(peer) }),
-        about: `${spread(own)} turns of ${SECONDS} s; stock MariaDB ${spread(peer)}`,
-      };
-    }),
-  );
+function measurementsOf(
+  topology: SeveralServers,
+  clients: number,
+  ...sides: readonly (readonly Turn[])[]
+): Measurement[] {
+  return (['acknowledged', 'applied'] as const).map((figure) => {
+    const [own = [], peer = []] = sides.map((turns) =>
+      turns.filter((turn) => turn.clients === clients).map((turn) => turn[figure]),
+    );
+    const ratios = own.map((value, turn) => (peer[turn] ?? 0) / value);
+    const isDoubled = topology === 'replication' && figure === 'applied' && clients === 64;
+    return {
+      name: `${topology}-writes.${figure}.${clients}`,
+      value: median(own),
+      unit: 'µs',
+      peer: median(peer),
+      goal: median(peer) / (isDoubled ? 2 : 1),
+      about: `${format(median(ratios))} of stock MariaDB's throughput, ${spread(ratios)} turns of ${SECONDS} s`,
+    };
+  });
 }

@@ -1,4 +1,4 @@
-/** Starts three database servers that flush every commit: Holdfast's, or stock MariaDB's without agents or a proxy. */
+/** Starts three database servers: Holdfast's, or stock MariaDB's, which flush every commit and have no agents or proxy. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import type { SeveralServers } from '../src/app/several-servers.ts';
 import { connectionOptions } from '../src/database/connection-url.ts';
@@ -9,8 +9,7 @@ import { startMariadb, testAccounts } from '../test/support/mariadb.ts';
 import { services } from '../test/support/services.ts';
 
 export interface ThreeServers {
-  /** The addresses that clients write to, by the name of their figures. */
-  readonly writeUrls: Readonly<Record<string, string>>;
+  readonly writeUrl: string;
   /** The administrator's URL of each server, starting with the primary. */
   readonly adminUrls: readonly string[];
 }
@@ -27,6 +26,7 @@ const DURABLE = [
 ];
 const SEMI_SYNCHRONOUS = [
   '--log-bin=binlog',
+  '--log-slave-updates',
   '--sync-binlog=1',
   '--binlog-format=ROW',
   '--rpl-semi-sync-slave-enabled',
@@ -46,35 +46,29 @@ export async function runSql(url: string, ...statements: readonly string[]): Pro
   }
 }
 
+/** Clients write through a service's `DATABASE_URL`, which is the SQL proxy. */
 export function holdfast(topology: SeveralServers): StartServers {
   return async (resources) => {
     const app = resources.use(
       await AppFolder.create(`name: shop
 services:
-  web: { run: "${services.counter}", instances: { min: 1 } }
+  web: { run: "${services.counter}", instances: { min: 1 }, changesSchema: true }
 router: { port: 0 }
 database: { topology: ${topology}, instances: 3, memory: 256Mi }
 `),
     );
     await app.must('up', '--detach');
     await untilRedundant(app);
-    const proxy = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-    const urls = await adminUrls(app);
-    const direct = Object.assign(new URL(proxy), { port: new URL(urls[0] ?? '').port }).href;
-    return { writeUrls: { direct, proxy }, adminUrls: urls };
+    const writeUrl = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
+    return { writeUrl, adminUrls: await adminUrls(app) };
   };
 }
 
-export function stockReplication(name: string, options: readonly string[] = []): StartServers {
+export function stockReplication(): StartServers {
   return async (resources) => {
     const urls: string[] = [];
     for (const id of [1, 2, 3]) {
-      const server = await startMariadb(testAccounts, [
-        `--server-id=${id}`,
-        ...DURABLE,
-        ...SEMI_SYNCHRONOUS,
-        ...options,
-      ]);
+      const server = await startMariadb(testAccounts, [`--server-id=${id}`, ...DURABLE, ...SEMI_SYNCHRONOUS]);
       resources.defer(() => server.close());
       await runSql(server.url(), 'RESET MASTER');
       urls.push(server.url());
@@ -85,13 +79,13 @@ export function stockReplication(name: string, options: readonly string[] = []):
       MASTER_USER = '${user}', MASTER_PASSWORD = '${password}', MASTER_USE_GTID = slave_pos`;
     await runSql(primary, 'SET GLOBAL rpl_semi_sync_master_enabled = 1');
     for (const replica of replicas) await runSql(replica, follow, 'START SLAVE');
-    return { writeUrls: { [name]: primary }, adminUrls: urls };
+    return { writeUrl: primary, adminUrls: urls };
   };
 }
 
-export function stockGalera(name: string, options: readonly string[] = []): StartServers {
+export function stockGalera(): StartServers {
   return async (resources) => {
-    const cluster = resources.use(await startGalera(3, [...DURABLE, ...options]));
-    return { writeUrls: { [name]: cluster.urls[0] ?? '' }, adminUrls: cluster.adminUrls };
+    const cluster = resources.use(await startGalera(3, DURABLE));
+    return { writeUrl: cluster.urls[0] ?? '', adminUrls: cluster.adminUrls };
   };
 }
