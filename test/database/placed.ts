@@ -9,6 +9,8 @@ export interface Differences {
   readonly env?: Readonly<Record<string, string>>;
   /** Extra environment variables for one member. */
   readonly envOf?: (id: string) => Readonly<Record<string, string>>;
+  /** An existing folder for a member's data, such as a disk of its own. */
+  readonly folderOf?: (id: string) => string;
   /** A module that each agent loads first. */
   readonly variant?: string;
   /** Maps a server's port to the port at which other members reach it. */

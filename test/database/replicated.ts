@@ -50,6 +50,8 @@ export class ReplicatedDatabase {
     await database.#writeAccounts();
     await mkdir(join(folder, 'lease'));
     for (const { id } of members) await symlink('lease', database.#wayToLease(id));
+    const { folderOf } = differences;
+    if (folderOf !== undefined) for (const { id } of members) await symlink(folderOf(id), join(folder, id));
     return database;
   }
 

@@ -1113,7 +1113,7 @@ spec:
                       description: When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.
                     name:
                       type: string
-                      pattern: ^[A-Za-z0-9_]+$
+                      pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$
                       maxLength: 64
                       description: The database name, by default the application name with _ instead of -.
                     memory:
@@ -1198,7 +1198,7 @@ spec:
                       type: string
                       pattern: ^\d+\.\d+$
                       maxLength: 10
-                      description: The MariaDB series to which the data may be converted. On Kubernetes every upgrade needs it; on a machine only one to a series that Holdfast is not tested with.
+                      description: The MariaDB series to which the data may be converted. A machine needs it only for an untested one.
                     image:
                       type: string
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$

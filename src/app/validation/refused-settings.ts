@@ -81,7 +81,6 @@ const MINIMUMS: ReadonlyMap<string, readonly [least: string, reason: string]> = 
   ['max_prepared_stmt_count', ['100', 'migrations use prepared statements']],
   ['wait_timeout', ['60', "Holdfast's own connections would be closed"]],
   ['innodb_log_file_size', ['32M', 'a clone cannot keep up with a smaller redo log']],
-  ['slave_parallel_threads', ['1', 'replicas apply writes in worker threads']],
 ]);
 
 /** The values that some variables are limited to, and the same in words. */

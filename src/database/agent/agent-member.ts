@@ -1,4 +1,5 @@
 /** Assembles a member of a database with several servers from the agent's settings, and shows it to the agent's API. */
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -284,7 +285,9 @@ export class AgentMember {
     const { lastStart } = this.#server;
     if (lastStart === undefined) return {};
     if (this.#galera !== undefined) return { galera: this.#galeraOptions(this.#galera) };
-    return { replication: { serverId: this.#serverId, ...lastStart } };
+    const { lease, members } = this.#deps.membership;
+    const lacksCores = 'folder' in lease && availableParallelism() < members.length;
+    return { replication: { serverId: this.#serverId, lacksCores, ...lastStart } };
   }
 
   get #serverId(): number {

@@ -2,7 +2,7 @@
 import { open, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { noteStreamed } from '../../base/buffer-garbage.ts';
-import { readRange, readIfThere, writeFileSafely } from '../../base/files.ts';
+import { readRange, readIfThere, removeFile, writeFileSafely } from '../../base/files.ts';
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
   beginsRun,
@@ -31,6 +31,11 @@ async function allLogs(data: string): Promise<string[]> {
 
 export function fileNumber(name: string): number {
   return Number(/\d+$/.exec(name)?.[0] ?? 0);
+}
+
+/** Call this before the binary log is reset, which reuses the files' numbers. */
+export function forgetUnloggedStart(data: string): Promise<void> {
+  return removeFile(join(data, UNLOGGED));
 }
 
 /** Call this before a server starts without a binary log. Its GTIDs will not show that writes are missing from the logs. */

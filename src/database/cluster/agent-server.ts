@@ -23,6 +23,7 @@ import { rollBackPrepared } from '../server/binlog-recovery.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { clonedPosition, receiveClone, settleSwap, type CloneChoice, type CloneTarget } from './clone.ts';
 import type { MemberAddress, MemberServer } from './member.ts';
+import { relaxedFiles, type RelaxedFiles } from '../recovery/relaxed-files.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { ServerSession } from '../server/server-session.ts';
@@ -43,6 +44,7 @@ const FAILED_STARTS = 2;
 export interface ServerStart {
   readonly as: 'primary' | 'replica';
   readonly runId: string;
+  readonly isAgentsFirst: boolean;
 }
 
 export interface AgentServerDependencies {
@@ -78,14 +80,17 @@ export class AgentServer implements MemberServer {
   #opened: { readonly file: string | undefined; readonly at: number; readonly isThere: boolean } | undefined;
   /** Resolves when a clone that the previous agent was installing is in place, or undone. */
   #settled: Promise<void> | undefined;
+  #hasStarted = false;
   #failedStarts = 0;
   #damage: string | undefined;
+  readonly relaxed: RelaxedFiles;
   obstacle: string | undefined;
   /** The settings of the most recent start. */
   lastStart: ServerStart | undefined;
 
   constructor(deps: AgentServerDependencies) {
     this.#deps = deps;
+    this.relaxed = relaxedFiles(serverPaths(deps.target.folder).data);
   }
 
   get isRunning(): boolean {
@@ -134,6 +139,10 @@ export class AgentServer implements MemberServer {
     const record = recordFile === undefined ? undefined : await readStampFile(recordFile);
     const about = { hasData, recordMismatch: recordMismatch(record, stored) };
     return hasData && stamp?.isSingle !== true ? { ...about, history, epoch: stamp?.epoch } : about;
+  }
+
+  noteDamage(damage: string): void {
+    this.#damage = damage;
   }
 
   acceptDamage(): void {
@@ -189,7 +198,7 @@ export class AgentServer implements MemberServer {
     // A clean shutdown removes the pid file and flushes the relay log to disk.
     if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
       await rm(this.#boot, { force: true });
-    this.lastStart = { as: wasReplica ? 'primary' : as, runId };
+    this.lastStart = { as: wasReplica ? 'primary' : as, runId, isAgentsFirst: !this.#hasStarted };
     this.#opened = undefined;
     await supervisor.start().catch((error: unknown) => {
       // Before an upgrade, another server is the first to open the data.
@@ -197,6 +206,7 @@ export class AgentServer implements MemberServer {
         this.noteFailure(diagnose({ code: 1, signal: error.signal, log: error.stderr }));
       throw error;
     });
+    this.#hasStarted = true;
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0);

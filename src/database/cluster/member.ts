@@ -5,6 +5,7 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
 import type { DataReport } from '../recovery/data-report.ts';
+import type { RelaxedFiles } from '../recovery/relaxed-files.ts';
 import type { ServerSession } from '../server/server-session.ts';
 
 export interface MemberAddress {
@@ -40,6 +41,8 @@ export interface MemberState {
   readonly received?: string | undefined;
   /** The position of its last applied transaction. */
   readonly gtid?: string | undefined;
+  /** Set for a moment after it has lost its binary log: the position after which the new one begins. */
+  readonly logBegins?: string | undefined;
   /** Its replication lag in seconds, as far as it knows. */
   readonly behind?: number | undefined;
   /** What is wrong, as a message for the user. */
@@ -133,6 +136,9 @@ export interface MemberServer {
   describe(): Promise<DataReport>;
   /** Why it cannot start as a replica although its data is intact. */
   readonly obstacle: string | undefined;
+  readonly relaxed: RelaxedFiles;
+  /** Reports the data as corrupt until the next start or clone. */
+  noteDamage(damage: string): void;
   /** Forgets the corruption found so far, because no other member has better data. */
   acceptDamage(): void;
   /** Returns whether the disk has free space. */

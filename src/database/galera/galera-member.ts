@@ -14,6 +14,7 @@ import type {
 } from '../cluster/member.ts';
 import { ReconcilePace, type Rest } from '../cluster/reconcile-pace.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
+import { FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG, RELAX_FLUSHING } from '../server/flushing.ts';
 import { CoWriterRole } from './co-writer-role.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { JoinerRole } from './joiner-role.ts';
@@ -43,9 +44,10 @@ export class GaleraMember implements ClusterMember {
   readonly #problems = new RecentProblems();
   #running: RunningServer | undefined;
   #lastStatus: TimedStatus | undefined;
-  /** The last stamp that was written and the last timeout that was set, each with the server's run id. */
+  /** The last stamp that was written, and the last timeout and flushing that were set, each with the server's run id. */
   #stamped: string | undefined;
   #timeout: string | undefined;
+  #flushing: string | undefined;
   #isConnecting = false;
   #problem: string | undefined;
 
@@ -173,7 +175,26 @@ export class GaleraMember implements ClusterMember {
     this.#joiner.onJoined();
     if (!status.isPart || (await this.#leaveIfCorrupt())) return;
     await this.#stamp(lease);
+    await this.#followFlushing(lease, running);
     await this.#writer.reconcile(lease, running, status, () => this.#pollStatus(lease, running));
+  }
+
+  /**
+   * After a crash of all servers, a busy cluster continues only with the last writer's volume, so the others need not flush. An idle one
+   * may continue without it. A binary log has to match the data, because the archive reads it after a failover.
+   */
+  async #followFlushing(
+    { primary, activity }: DatabaseLease,
+    { session, runId }: RunningServer,
+  ): Promise<void> {
+    const { self, isMultiPrimary } = this.#deps;
+    const mayWrite = isMultiPrimary || primary === self.id || this.#writer.state !== 'closed';
+    const isRelaxed = !mayWrite && activity === 'busy';
+    if (this.#flushing === `${isRelaxed} ${runId}`) return;
+    this.#flushing = undefined;
+    if (!isRelaxed) await session.run(FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG);
+    else if ((await session.text('@@log_bin + 0')) === '0') await session.run(RELAX_FLUSHING);
+    this.#flushing = `${isRelaxed} ${runId}`;
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */

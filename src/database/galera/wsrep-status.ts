@@ -1,4 +1,5 @@
 /** Reads and interprets a server's wsrep status variables. */
+import { FLUSH_REDO_LOG } from '../server/flushing.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 
@@ -101,6 +102,6 @@ export function wsrepProblem(before: WsrepStatus, now: WsrepStatus, during: numb
  * behind it.
  */
 export async function durablePosition(session: ServerSession, { kept }: WsrepStatus): Promise<string | null> {
-  await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
+  await session.run(FLUSH_REDO_LOG);
   return kept === undefined ? null : positionText(kept);
 }

@@ -345,8 +345,14 @@ export class PrimaryRole {
     const polls = others
       .filter(({ id }) => connected.has(replicaUser(id)))
       .map(async (member) => ({ member, state: await fetchRunning(member) }));
-    const candidates = (await Promise.all(polls)).flatMap(({ member, state }): Candidate[] =>
-      isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
+    const polled = await Promise.all(polls);
+    // A replica that has yet to reach the beginning of the standby's binary log would need a clone.
+    const servesAll = ({ logBegins }: MemberState): boolean =>
+      logBegins === undefined ||
+      (polled.length === others.length &&
+        polled.every(({ state }) => sequenceOf(state?.gtid) >= sequenceOf(logBegins)));
+    const candidates = polled.flatMap(({ member, state }): Candidate[] =>
+      isFit(state) && state.follows === addressKey(self) && servesAll(state) ? [{ member, state }] : [],
     );
     const { lease } = this.#deps.keeper;
     const agreeing = candidates.filter(({ member }) => !differs(lease, member.id));

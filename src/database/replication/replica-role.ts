@@ -15,6 +15,7 @@ import {
   type RunningServer,
   type Upstream,
 } from '../cluster/member.ts';
+import { ReplicaFlushing } from './replica-flushing.ts';
 import {
   allowOnly,
   appliedPosition,
@@ -51,7 +52,10 @@ const LAG_INTERVAL = 1_000;
 const NO_LAG_INTERVAL = 3_000;
 export const STOPPED = 'its SQL thread has stopped';
 
-type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'received' | 'behind'> & {
+type ReplicaState = Pick<
+  MemberState,
+  'follows' | 'receives' | 'applies' | 'received' | 'behind' | 'logBegins'
+> & {
   readonly data: Pick<DataReport, 'position' | 'hasAll' | 'lacksRelayLog'>;
 };
 
@@ -62,6 +66,7 @@ type PositionCheck =
 
 export class ReplicaRole {
   readonly #deps: ReplicationDependencies;
+  readonly flushing: ReplicaFlushing;
   #follows: string | undefined;
   /** The settings of the last CHANGE MASTER. */
   #upstream: Upstream | undefined;
@@ -95,6 +100,7 @@ export class ReplicaRole {
 
   constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
+    this.flushing = new ReplicaFlushing(deps);
   }
 
   /** It replicates from a verified position, and the last status showed nothing to repair. */
@@ -129,6 +135,7 @@ export class ReplicaRole {
   async recover({ session }: RunningServer): Promise<void> {
     const { server, log } = this.#deps;
     this.begin();
+    this.#lacksRelayLog = await this.flushing.recover(session);
     await server.replay(session).catch((error: unknown) => {
       this.#lacksRelayLog = true;
       log(`may lack transactions that it had received: ${messageOf(error)}`, 'warn');
@@ -151,7 +158,8 @@ export class ReplicaRole {
     const pending = applies ? { position: received } : { lacksRelayLog: true };
     // Transactions received during the probe were not acknowledged.
     const isPending = this.#position.kind !== 'probing' && sequenceOf(received) > sequenceOf(applied);
-    return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
+    const about = { follows, receives, applies, received, behind, logBegins: this.flushing.logBegins };
+    return { ...about, data: { ...data, ...(isPending ? pending : {}) } };
   }
 
   /** Reconciles the replica. Call it only while the lease has an active primary. */
@@ -163,10 +171,15 @@ export class ReplicaRole {
       return;
     }
     await this.#follow(lease, running);
+    await this.#noteFollowing(lease, running, stored);
+  }
+
+  async #noteFollowing(lease: DatabaseLease, { session }: RunningServer, stored: DataReport): Promise<void> {
     const isRestored = this.#lacksRelayLog && this.#hasCaughtUp;
     if (this.#isVerified && (isRestored || (stored.epoch ?? -1) < lease.epoch))
       await this.#deps.server.noteHistory(lease.history, lease.epoch);
     if (isRestored) this.#lacksRelayLog = false;
+    if (this.#isVerified && this.#isApplying) await this.flushing.relax(session);
   }
 
   /** Stops the I/O thread until the next `reconcile`. */
@@ -177,8 +190,8 @@ export class ReplicaRole {
   }
 
   /**
-   * Stops receiving and applies the relay log.
-   * @returns the resulting position, or undefined if the relay log cannot be applied
+   * Stops receiving, applies the relay log and flushes.
+   * @returns the resulting position, which survives a power cut, or undefined if the relay log cannot be applied
    */
   async drain(running: RunningServer): Promise<string | undefined> {
     const { session } = running;
@@ -186,7 +199,9 @@ export class ReplicaRole {
     // Transactions received during the probe were not acknowledged.
     const received =
       this.#position.kind !== 'probing' ? ((await replicaStatus(session))?.received ?? '') : '';
-    return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
+    if (!(await this.#apply(received, session))) return undefined;
+    await this.flushing.harden(session);
+    return appliedPosition(session);
   }
 
   /**

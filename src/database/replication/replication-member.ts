@@ -155,6 +155,13 @@ export class ReplicationMember implements ClusterMember {
     await Promise.all(others);
   }
 
+  /** Without this, a reboot soon after a schema change would look like a crash during it. */
+  async prepareStop(): Promise<void> {
+    const { running } = this.#state;
+    if (running !== undefined && this.#deps.server.isRunning)
+      await this.#replica.flushing.harden(running.session);
+  }
+
   /** Returns undefined while there is something to do. */
   #rest(): Rest | undefined {
     const { keeper, others } = this.#deps;
@@ -335,8 +342,11 @@ export class ReplicationMember implements ClusterMember {
     // The response to its claim may have been lost.
     if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
     const { session } = this.#state.running ?? (await this.#start('primary'));
+    await this.#replica.flushing.harden(session);
     await server.noteHistory(history, epoch);
     server.acceptDamage();
+    // The record of a relaxed run may still hold that damage.
+    await server.relaxed.clear();
     const hasPosition =
       lease.position !== null ||
       (await keeper.insist({ position: await appliedPosition(session) }, { epoch }));

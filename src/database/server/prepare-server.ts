@@ -13,6 +13,8 @@ import { erasureSql } from '../erasure.ts';
 import { serverPaths, serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
 import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../table-privileges.ts';
+import type { ToolEnvironment } from './tools.ts';
+import { recordGap } from '../recovery/find-gap.ts';
 import { recoverWithBinlog } from './binlog-recovery.ts';
 import type { ServerCommand } from './server-process.ts';
 import { selectSeries } from './installed-series.ts';
@@ -60,10 +62,7 @@ export async function prepareServer(
   const { data } = serverPaths(folder);
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
-  const [tools, isUpgrade] = [{ searchPath, scratch: temporary }, needsUpgrade(data, version)];
-  if (desired.replication === undefined || isUpgrade)
-    await recoverWithBinlog(data, tools, signal, desired.replication);
-  if (isUpgrade) await upgradeData(data, version, tools, signal);
+  await recoverAndUpgrade(data, { ...desired, version }, { searchPath, scratch: temporary }, signal);
   await prepareBinlog(data, desired);
   const volume = (await volumeOf(folder)) ?? { size: 0, free: 0 };
   const volumeSize = volume.size;
@@ -94,6 +93,18 @@ export async function prepareServer(
   const given = { ...restartSettings(desired.settings), ...variables };
   await replaceFile(givenSettingsFile(location), JSON.stringify(given));
   return { command: { program, args, port: desired.port }, version };
+}
+
+async function recoverAndUpgrade(
+  data: string,
+  { version, replication, memory }: DesiredServer & { readonly version: ServerVersion },
+  tools: ToolEnvironment,
+  signal: AbortSignal,
+): Promise<void> {
+  const isUpgrade = needsUpgrade(data, version);
+  if (replication?.isAgentsFirst === true) await recordGap(data, memory, tools, signal);
+  if (replication === undefined || isUpgrade) await recoverWithBinlog(data, tools, signal, replication);
+  if (isUpgrade) await upgradeData(data, version, tools, signal);
 }
 
 async function prepareBinlog(

@@ -74,6 +74,10 @@ export interface ReplicationOptions {
   readonly as: 'primary' | 'replica';
   /** The run id by which the other members know this start. */
   readonly runId: string;
+  /** Its agent has not seen the last run end, so the host or the volume may have lost unsynced pages. */
+  readonly isAgentsFirst?: boolean;
+  /** The members share a machine that has fewer cores than members. */
+  readonly lacksCores?: boolean;
 }
 
 /** The content of the option file, to be written to `paths.defaults`, and the arguments for `mariadbd`. */
@@ -182,7 +186,7 @@ max-connections = ${MAX_CONNECTIONS}
 # A single server's init file turns it on once the accounts exist, and a member's agent does so on the primary.
 event-scheduler = OFF
 
-# A commit is on the disk before it is acknowledged.
+# A commit is on the disk before it is acknowledged. A member's agent relaxes this while the server takes no writes.
 innodb-flush-log-at-trx-commit = 1
 innodb-doublewrite = ON
 sync-binlog = 1
@@ -205,7 +209,8 @@ ${initConnectLine(options)}${replication === undefined ? archiveLines(options) :
  * - It starts read-only, until its agent assigns its role.
  * - A commit waits for the acknowledgement, without a timeout, before its changes become visible.
  * - A replica applies a commit group in parallel and keeps the commit order. A single thread would fall behind a busy
- *   primary, and a new primary must apply its backlog first.
+ *   primary, and a new primary must apply its backlog first. Without a core for each member, workers only add a third to
+ *   the CPU time, so one thread is faster.
  * - Migrations may create triggers and functions. Replication is row-based, so they cannot give different results on a
  *   replica.
  * - From 11.4 on, a server purges no binary log unless a replica is connected to it. The last replica never has one, so
@@ -214,7 +219,10 @@ ${initConnectLine(options)}${replication === undefined ? archiveLines(options) :
  *   the maximum, because that limit splits statements, and mariadb-binlog silently drops a split statement during a
  *   replay.
  */
-function replicationLines({ serverId, as, runId }: ReplicationOptions, volumeSize: number): string {
+function replicationLines(
+  { serverId, as, runId, lacksCores }: ReplicationOptions,
+  volumeSize: number,
+): string {
   return `${certificateLines}
 read-only = ON
 server-id = ${serverId}
@@ -226,7 +234,7 @@ binlog-format = ROW
 log-bin-trust-function-creators = ON
 gtid-strict-mode = ON
 skip-slave-start = ON
-slave-parallel-threads = 32
+slave-parallel-threads = ${lacksCores === true ? 0 : 32}
 slave-parallel-mode = conservative
 slave-net-timeout = 10
 binlog-expire-logs-seconds = 604800

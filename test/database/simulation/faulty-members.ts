@@ -5,8 +5,10 @@ import type { LeaseChange } from '../../../src/database/cluster/lease.ts';
 import { NewsFeed } from '../../../src/database/proxy/routing/news-feed.ts';
 import type { News } from '../../../src/database/proxy/routing/news.ts';
 import { Routes } from '../../../src/database/proxy/routing/routes.ts';
+import { ReplicaFlushing } from '../../../src/database/replication/replica-flushing.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { ChangingAgent } from './changing-agent.ts';
+import { GaleraNode } from './simulated-galera.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
 import { NewsCall } from './simulated-news.ts';
 import type { Scenario } from './simulation.ts';
@@ -23,6 +25,8 @@ function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: Pr
 const { change } = LeaseKeeper.prototype;
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { verdict } = Routes.prototype;
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
+const { execute } = GaleraNode.prototype;
 
 /** Makes every change of the lease set these fields too. */
 function alsoWriting(fields: LeaseChange): Break {
@@ -44,7 +48,7 @@ interface Faulty {
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
-    seed: 13,
+    seed: 17,
     scenario: 'Galera power cuts',
     finding: /asks without need.*lost or older/,
     makeFaulty: alsoWriting({ flushed: {} }),
@@ -54,6 +58,28 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     scenario: 'Galera power cuts',
     finding: /was acknowledged, and the cluster continues at/,
     makeFaulty: alsoWriting({ activity: 'final' }),
+  },
+  'a Galera writer that does not return to full flushing': {
+    seed: 1,
+    scenario: 'Galera power cuts',
+    finding: /was acknowledged, and the cluster continues at/,
+    makeFaulty: replacing(GaleraNode.prototype, 'execute', {
+      value: function (this: GaleraNode, sql: string) {
+        return sql.includes('trx_commit = 1') ? [] : execute.call(this, sql);
+      },
+    }),
+  },
+  'a primary that does not return to full flushing': {
+    seed: 1,
+    scenario: 'replication power cuts',
+    finding: /acknowledged|asks without need|skipped or repeated/,
+    makeFaulty: replacing(ReplicaFlushing.prototype, 'harden', { value: () => Promise.resolve() }),
+  },
+  'a replica that trusts its binary log after a power cut': {
+    seed: 1,
+    scenario: 'replication power cuts',
+    finding: /skipped or repeated/,
+    makeFaulty: replacing(ReplicaFlushing.prototype, 'recover', { value: () => Promise.resolve(false) }),
   },
   'a topology change that starts from the data of another member than the primary': {
     seed: 1,

@@ -164,8 +164,12 @@ export async function connectToNode(server: GaleraNode | undefined, timing: Timi
     }
   };
   await rows('DO 1');
-  const text = async (): Promise<string> => String(Number(server?.isReadOnly));
-  return { rows, run: rows, text, close: () => undefined } as unknown as ServerSession;
+  const text = async (expression: string): Promise<string> =>
+    String(Number(expression.includes('read_only') && server?.isReadOnly));
+  const run = async (...statements: string[]): Promise<void> => {
+    for (const sql of statements) await rows(sql);
+  };
+  return { rows, run, text, close: () => undefined } as unknown as ServerSession;
 }
 
 /** Resolves when the server has bootstrapped or joined the cluster. */

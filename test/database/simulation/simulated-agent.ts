@@ -115,10 +115,10 @@ export class SimulatedAgent {
     this.news?.onExit(this.#about.random.next() < 0.7);
   }
 
-  /** A relay log is not synced, so a crash of the host loses it. */
+  /** A relay log is not synced, so a crash of the host loses it, and what a relaxed server has not flushed. */
   crashHost(): void {
     this.kill();
-    Object.assign(this.data, { relay: [], hasLostPower: true });
+    Object.assign(this.data, { relay: [], hasLostPower: true }).loseUnsynced(this.#about.random);
   }
 
   protected newKeeper(generation: Generation): LeaseKeeper {
@@ -259,7 +259,11 @@ export class SimulatedAgent {
       },
       replay: async () => {
         const data = dataNow();
-        data.log.push(...data.relay.filter(({ sequence }) => sequence > data.log.length));
+        const rest = data.relay.filter(({ sequence }) => sequence > data.log.length);
+        // The files that held the transactions in between have been deleted.
+        if (rest.length > 0 && rest[0]?.sequence !== data.log.length + 1) throw new Error('it begins later');
+        if (rest.length > 0) data.willCommit(false);
+        data.log.push(...rest);
         data.committed = data.log.length;
         data.relay = [];
         if (data.hasLostPower) throw new Error('its host has crashed since');
@@ -268,6 +272,17 @@ export class SimulatedAgent {
         const { isThere: hasData, history, epoch } = dataNow();
         return { hasData, history, epoch, damage };
       },
+      relaxed: {
+        read: async () => dataNow().relaxedRun,
+        write: async (run) => void (dataNow().relaxedRun = run),
+        clear: async () => {
+          if (dataNow().relaxedRun !== undefined) dataNow().sync('log');
+          dataNow().relaxedRun = undefined;
+        },
+        now: async () => ({ boot: '', tables: '' }),
+        onNewLog: async () => undefined,
+      },
+      noteDamage: (found) => (damage = found),
       acceptDamage: () => (damage = undefined),
       hasRoom: async () => !this.data.isFull,
       noteHistory: async (history, epoch) => {
@@ -284,6 +299,7 @@ export class SimulatedAgent {
   #startServer(as: 'primary' | 'replica', runId: string): void {
     const { data } = this;
     data.isThere = true;
+    if (data.hasGap) data.relaxedRun &&= { ...data.relaxedRun, damage: 'it has a gap' };
     data.locked = new Set(this.#about.agents.map(({ address }) => `holdfast-replica-${address.id}`));
     // Unacknowledged transactions are rolled back on a replica, and committed on a primary.
     if (as === 'replica') data.log.length = data.committed;

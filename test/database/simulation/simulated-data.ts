@@ -1,5 +1,7 @@
 /** A simulated member's disk. It survives any crash of its server, and storage-faults.ts replaces it. */
 import type { GaleraPosition } from '../../../src/database/galera/position.ts';
+import type { RelaxedRun } from '../../../src/database/recovery/relaxed-run.ts';
+import type { Random } from '../../support/random.ts';
 
 /** One transaction, the same object at each server that has it. */
 export interface Transaction {
@@ -26,6 +28,13 @@ export class SimulatedData {
   relay: Transaction[] = [];
   /** Its host has crashed, which may have cut off the relay log. */
   hasLostPower = false;
+  /** How many transactions the redo log and the binary log have on the disk, if that may be fewer than all. */
+  synced: { readonly redo: number; readonly log: number } | undefined;
+  /** What InnoDB has, if a crash has made that differ from the binary log. */
+  stored: readonly Transaction[] | undefined;
+  /** A crash has lost a transaction before InnoDB's last one. */
+  hasGap = false;
+  relaxedRun: RelaxedRun | undefined;
   /** The locked replication accounts. */
   locked = new Set<string>();
   /** Undefined if the data has never belonged to a member. */
@@ -59,6 +68,33 @@ export class SimulatedData {
       locked: new Set(locked),
       isFull: false,
     });
+  }
+
+  /** Call it before transactions are appended. */
+  willCommit(isRelaxed: boolean): void {
+    const { length } = this.log;
+    this.synced = isRelaxed ? (this.synced ?? { redo: length, log: length }) : undefined;
+  }
+
+  sync(file: 'redo' | 'log'): void {
+    this.synced &&= { ...this.synced, [file]: this.log.length };
+  }
+
+  /** Each log loses a tail of its own. */
+  loseUnsynced(random: Random): this {
+    const { synced, log } = this;
+    if (synced === undefined) return this;
+    const end = (least: number): number => Math.max(least, log.length - random.pick([0, 1, 5, 50]));
+    const [redo, logged] = [end(synced.redo), end(synced.log)];
+    if (redo !== logged) this.stored ??= log.slice(0, redo);
+    this.hasGap ||= redo > synced.redo + 1 && random.next() < 0.1;
+    [this.log, this.committed, this.synced] = [log.slice(0, logged), logged, undefined];
+    return this;
+  }
+
+  resetLog(): void {
+    this.log = [...(this.stored ?? this.log)];
+    [this.begins, this.committed, this.stored] = [this.log.length, this.log.length, undefined];
   }
 
   /** The last GTID of each writer. */

@@ -29,6 +29,8 @@ export class GaleraNode {
   readonly runId = String((runs += 1));
   isAlive = true;
   isReadOnly = true;
+  /** It does not flush even its own commits. */
+  isRelaxed = false;
   applied: number;
   lag = 0;
   /** The oldest write that it can serve by IST. */
@@ -73,6 +75,7 @@ export class GaleraNode {
       this.applied = this.#cluster.seqno;
     }
     if (sql.startsWith('FLUSH')) this.flush();
+    if (sql.includes('flush_log_at_trx_commit')) this.isRelaxed = !sql.includes('commit = 1');
     if (sql.includes('pc.bootstrap')) this.#cluster.bootstrap(this);
     if (sql.includes('GLOBAL read_only')) this.isReadOnly = sql.endsWith('1');
     return sql.startsWith('SHOW GLOBAL STATUS') ? this.#status() : [];
@@ -177,7 +180,7 @@ export class SimulatedGalera {
       this.#lastAcknowledged = writer.applied = this.seqno += 1;
       this.acknowledged += 1;
       this.onWrite?.();
-      writer.flush();
+      if (!writer.isRelaxed) writer.flush();
     }
     for (const node of this.#living) {
       node.applied = Math.max(node.applied, this.seqno - node.lag);

@@ -57,6 +57,8 @@ export class SimulatedMariadb {
   readonly data: SimulatedData;
   readonly #about: Surroundings;
   isReadOnly = true;
+  /** It does not flush its commits. */
+  isRelaxed = false;
   /** Counts the promotions of all servers. A server that was promoted later replaces the earlier ones. */
   opening = 0;
   waitsForReplica = false;
@@ -120,6 +122,7 @@ export class SimulatedMariadb {
     if (this.data.isFull)
       return void this.#about.time.after(POLL, () => this.write(connection, tell, make), this.process);
     const transaction = make(this.data.log.length + 1);
+    this.data.willCommit(this.isRelaxed);
     this.data.log.push(transaction);
     if (this.waitsForReplica) this.#waiting.push({ connection, transaction, tell });
     else this.#commit(transaction, tell);
@@ -331,6 +334,7 @@ export class SimulatedMariadb {
     if (!this.applies || this.data.relay.length === 0) return;
     if (this.isBusy || this.data.isFull)
       return void this.#about.time.after(20, () => this.#applyNow(), this.process);
+    this.data.willCommit(this.isRelaxed);
     for (const transaction of this.data.relay) {
       if (transaction.sequence !== this.data.log.length + 1) {
         this.applies = false;

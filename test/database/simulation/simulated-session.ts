@@ -173,7 +173,7 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
     (server, _, answer) => answer([...(sessions.get(server) ?? [])].map(([id, { user }]) => ({ id, user }))),
   ],
   [/^KILL (\d+)$/, done((server, { found }) => endConnection(server, Number(found[1])))],
-  [/^SET (SESSION sql_log_bin|GLOBAL binlog_format)/, done(() => undefined)],
+  [/^SET (SESSION sql_log_bin|GLOBAL binlog_format|GLOBAL gtid_binlog_state)/, done(() => undefined)],
   [/^SELECT Host FROM mysql\.global_priv/, (_server, _asked, answer) => answer([{ Host: '%' }])],
   [
     /^ALTER USER \?@\? ACCOUNT (UN)?LOCK$/,
@@ -194,12 +194,28 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
     }),
   ],
   [/WHERE TIME >= 1 /, (_server, _asked, answer) => answer([])],
+  [/^FLUSH .*ENGINE LOGS$/, done(({ data }) => data.sync('redo'))],
   [/^FLUSH /, done(() => undefined)],
+  [
+    /^SET GLOBAL innodb_flush_log_at_trx_commit = (\d)/,
+    done((server, { found }) => {
+      server.isRelaxed = found[1] !== '1';
+    }),
+  ],
+  [/^SELECT @@server_id /, ({ number }, _, answer) => answer([{ value: number }])],
+  [/^SELECT @@slave_parallel_threads /, (_server, _asked, answer) => answer([{ value: 32 }])],
+  [/^SELECT @@gtid_binlog_state /, ({ data }, _, answer) => answer([{ value: data.logged }])],
+  [
+    /^SELECT @@(?:GLOBAL\.)?gtid_slave_pos AS value$/,
+    ({ data }, _, answer) => answer([{ value: positionOf((data.stored ?? data.log).at(-1)) }]),
+  ],
+  [/^RESET MASTER$/, written(({ data }) => data.resetLog())],
   [/SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
   [/^INSERT INTO /, write],
   [
     /^INSERT IGNORE INTO /,
-    written(({ data, number }, { values }) => {
+    written(({ data, number, isRelaxed }, { values }) => {
+      data.willCommit(isRelaxed);
       data.committed = data.log.push({
         sequence: data.log.length + 1,
         server: number,
@@ -213,7 +229,7 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
   ],
   [/^DELETE FROM /, write],
   [
-    /^SELECT @@(?:GLOBAL\.)?gtid_(?:binlog|slave|current)_pos AS value$/,
+    /^SELECT @@(?:GLOBAL\.)?gtid_(?:binlog|current)_pos AS value$/,
     (server, _, answer) => answer([{ value: positionOf(server.data.log.at(-1)) }]),
   ],
   [/^SELECT MASTER_GTID_WAIT\('([^']*)', (\d+)\) AS value$/, applied],

@@ -346,6 +346,8 @@ class Simulation {
     if (isLate) return [`it does not recover: ${JSON.stringify(this.#lease.lease)}`];
     const primary = this.#agents.find(({ address }) => address.id === this.#lease.lease.primary);
     const data = primary?.data;
+    const skipping = this.#agents.find((one) => one.data.stored !== undefined || one.data.hasGap);
+    if (skipping !== undefined) return [`${skipping.address.id} has skipped or repeated transactions`];
     return [...this.#clients.outcomes].flatMap(([transaction, outcome]) => {
       const isThere = data?.log[transaction.sequence - 1] === transaction;
       const { sequence, server } = transaction;

@@ -58,7 +58,8 @@ export class StorageFaults {
   }
 
   #spoilVolume(agent: SimulatedAgent, { volumes }: Snapshot): string {
-    const older = volumes[agent.number - 1]?.snapshot() ?? new SimulatedData();
+    const older =
+      volumes[agent.number - 1]?.snapshot().loseUnsynced(this.#parts.random) ?? new SimulatedData();
     const kinds = {
       empty: new SimulatedData(),
       older,
@@ -95,6 +96,7 @@ export class StorageFaults {
       data.history === history &&
       data.epoch === epoch &&
       !data.isCorrupt &&
+      !data.hasGap &&
       (latest === undefined || data.has(latest));
     return state === 'active' && standby !== null && version > before && agents.every(isIntact);
   }
