@@ -1,4 +1,4 @@
-# Tests a version tag, and then publishes the images, the charts and the npm package. CONTRIBUTING.md lists the settings.
+# Tests a version tag, and then publishes the images, the charts and the npm package. docs/internals/publishing.md has the steps.
 name: Release
 
 on:
