@@ -1,5 +1,5 @@
 /**
- * Measures the example at rest, with replication and the ledger and without its own services. IDLE_TOPOLOGY chooses
+ * Measures the example at rest, with replication, the ledger and the SQL proxy, and without its own services. IDLE_TOPOLOGY chooses
  * another topology, and IDLE_SETTLE the seconds to wait first.
  */
 import { spawn } from 'node:child_process';
@@ -59,7 +59,7 @@ export const idle: Bench = {
     const emptyNode = await emptyNodeMegabytes();
     const all = total(costs.flat());
     return [
-      { name: 'idle.memory', value: all.memory, unit: 'MB', goal: 550, about: 'PSS of all processes below' },
+      { name: 'idle.memory', value: all.memory, unit: 'MB', goal: 466, about: 'PSS of all processes below' },
       {
         name: 'idle.cpu',
         value: all.cpu,

@@ -12,5 +12,7 @@ export async function withSmallHeap<Module>(loading: Promise<Module>): Promise<M
   const { setFlagsFromString } = await import('node:v8');
   setFlagsFromString('--optimize-for-size');
   setFlagsFromString('--semi-space-growth-factor=1');
+  // The young generation stays so small that waking helper threads costs more than they collect.
+  setFlagsFromString('--no-parallel-scavenge');
   return module;
 }

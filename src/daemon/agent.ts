@@ -7,6 +7,7 @@ import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
 import { checkMember } from '../database/agent/proxy-checks.ts';
+import type { Exchange, Routes } from '../database/agent/routes.ts';
 import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
 import type { Coordination } from '../database/cluster/lease-store.ts';
 import { pathForFolder } from '../database/server/installed-series.ts';
@@ -42,16 +43,22 @@ async function runAgent(context: DaemonContext): Promise<number> {
     end: context.interrupted,
     hurry: context.hurried,
   });
-  const backup = agent.backupServer();
-  // A pod's SQL proxy asks this through a Service. A listener for both address families reports IPv4 as `::ffff:ADDRESS`.
-  const api = agentApi(agent, membership?.self, backup).get(ADDRESS_PATH, (c) =>
-    c.text(c.env.incoming.socket.localAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? ''),
-  );
-  const server = await serveAgentApi(api.route('/', activityApi(settings)), {
+  const [backup, self] = [agent.backupServer(), membership?.self];
+  const routes: Routes = {
+    ...agentApi(agent, self, backup),
+    ...activityApi(settings),
+    // A pod's SQL proxy asks this through a Service. A listener for both address families reports IPv4 as `::ffff:ADDRESS`.
+    [`GET ${ADDRESS_PATH}`]: ({ request }: Exchange) => [
+      request.socket.localAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? '',
+      200,
+    ],
+  };
+  const server = await serveAgentApi(routes, {
+    self,
     port: settings.probePort,
     host: settings.host,
     certificate,
-    check: (check) => checkMember(agent.member, membership?.self, check),
+    check: (check) => checkMember(agent.member, self, check),
   });
   try {
     const isClean = await agent.run();

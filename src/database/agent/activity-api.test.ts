@@ -1,28 +1,29 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { serve } from '@hono/node-server';
 import { client } from '../../base/calls/client.ts';
 import { overHttp } from '../../base/calls/http.ts';
 import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '../activity/watch-request.ts';
 import { sendReport } from '../proxy/statistics/remote-reports.ts';
 import { activityApi, type AgentActivity } from './activity-api.ts';
+import { routeListener } from './routes.ts';
 
 test('a service reports only as itself, and only the migrator may read', async (t) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-activity-'));
   for (const user of ['holdfast', 'holdfast-migrator', 'holdfast-service-web'])
     await writeFile(join(folder.path, user), `of ${user}`);
-  const { fetch } = activityApi({
+  const routes = activityApi({
     database: 'app',
     accountsFolder: folder.path,
     dataFolder: folder.path,
     scratchFolder: folder.path,
   });
-  const server = serve({ fetch, hostname: '127.0.0.1', port: 0 });
+  const server = createServer(routeListener(routes)).listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');
   const agent = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };

@@ -3,10 +3,6 @@
  * migrator's password can rank them, and list and end the server's connections.
  */
 import { join } from 'node:path';
-import type { HttpBindings } from '@hono/node-server';
-import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { Hono } from 'hono';
-import { bodyLimit } from 'hono/body-limit';
 import * as z from 'zod';
 import { httpListener } from '../../base/calls/http.ts';
 import { serve } from '../../base/calls/serve.ts';
@@ -20,6 +16,7 @@ import { STATEMENTS_PATH } from '../proxy/statistics/remote-reports.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { parseAccounts, readAccountFiles } from './account-files.ts';
 import type { AgentSettings } from './agent-settings.ts';
+import { headerOf, jsonBody, type Exchange, type Routes } from './routes.ts';
 
 export interface AgentActivity extends ServerActivity {
   /** When it began to record, in ms since the epoch. */
@@ -55,9 +52,7 @@ export function activityApi({
   accountsFolder,
   dataFolder,
   scratchFolder,
-}: Pick<AgentSettings, 'database' | 'accountsFolder' | 'dataFolder' | 'scratchFolder'>): Hono<{
-  Bindings: HttpBindings;
-}> {
+}: Pick<AgentSettings, 'database' | 'accountsFolder' | 'dataFolder' | 'scratchFolder'>): Routes {
   const accounts = (): DatabaseAccounts => parseAccounts(database, readAccountFiles(accountsFolder));
   const store = new QueryStore(Date.now());
   const activity: AgentActivity = {
@@ -70,25 +65,24 @@ export function activityApi({
       }),
   };
   const listener = httpListener(serve(activity, MAX_CALL_BYTES));
-  return new Hono<{ Bindings: HttpBindings }>()
-    .post(ACTIVITY_PATH, (c) => {
-      if (!provesWatch(c.req.header(PROOF_HEADER) ?? '', accounts().migrator))
-        return c.text('only for the migrator', 403);
-      listener(c.env.incoming, c.env.outgoing);
-      return RESPONSE_ALREADY_SENT;
-    })
-    .post(STATEMENTS_PATH, bodyLimit({ maxSize: MAX_REPORT_BYTES }), async (c) => {
+  return {
+    [`POST ${ACTIVITY_PATH}`]: (c: Exchange) =>
+      provesWatch(headerOf(c, PROOF_HEADER) ?? '', accounts().migrator)
+        ? listener(c.request, c.response)
+        : ['only for the migrator', 403],
+    [`POST ${STATEMENTS_PATH}`]: async (c: Exchange) => {
       const { migrator, services } = accounts();
-      const account = provenAccount([migrator, ...services], c.req.header(PROOF_HEADER) ?? '');
-      if (account === undefined) return c.text('the agent does not know this account', 403);
-      const report = reportSchema.safeParse(await c.req.json().catch(() => undefined));
-      if (!report.success) return c.text('this is no report of statements', 400);
+      const account = provenAccount([migrator, ...services], headerOf(c, PROOF_HEADER) ?? '');
+      if (account === undefined) return ['the agent does not know this account', 403];
+      const report = reportSchema.safeParse(await jsonBody(c, MAX_REPORT_BYTES));
+      if (!report.success) return ['this is no report of statements', 400];
       // Services with `changesSchema` share the migrator's account. The others can report only as themselves.
       store.add(
         account === migrator ? report.data.service : serviceOf(account.user),
         report.data,
         Date.now(),
       );
-      return c.body(null, 204);
-    });
+      return ['', 204];
+    },
+  };
 }

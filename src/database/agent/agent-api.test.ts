@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { PROOF_HEADER, provesWatch, watchProof } from '../activity/watch-request.ts';
 import { agentApi } from './agent-api.ts';
 import { agentStateSchema, type AgentState } from './agent-state.ts';
+import { routeListener } from './routes.ts';
 
 const MIGRATOR = { user: 'migrator', password: 'new', also: ['old'] };
 
@@ -11,7 +15,7 @@ async function request(
   state: AgentState,
   init?: RequestInit,
 ): Promise<{ status: number; text: string }> {
-  const response = await agentApi({
+  const routes = agentApi({
     member: undefined,
     news: undefined,
     applicationAccounts: () => [MIGRATOR],
@@ -19,7 +23,10 @@ async function request(
     metrics: () => Promise.resolve(''),
     mayWatch: (proof) => provesWatch(proof, MIGRATOR),
     watch: () => Promise.resolve(undefined),
-  }).request(path, init);
+  });
+  await using server = createServer(routeListener(routes)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, init);
   return { status: response.status, text: await response.text() };
 }
 
@@ -34,6 +41,14 @@ test('it is ready only when the server is, and otherwise says why', async () => 
 test('it is live while the server is not', async () => {
   for (const state of ['starting', 'unready', 'failing', 'stopping'] as const)
     assert.equal((await request('/live', { state, starts: 1 })).status, 200);
+});
+
+test("an unknown path is not found, and the members' paths need the certificate", async () => {
+  const state = { state: 'ready', starts: 1 } as const;
+  assert.equal((await request('/constructor', state)).status, 404);
+  assert.equal((await request('/live', state, { method: 'POST' })).status, 404);
+  for (const path of ['/logged', '/events', '/copy']) assert.equal((await request(path, state)).status, 403);
+  assert.equal((await request('/compare', state, { method: 'POST', body: '{}' })).status, 403);
 });
 
 test('the state can be read back', async () => {

@@ -2,20 +2,15 @@
  * The agent's HTTP API, used by the kubelet's probes, the controller, the proxies and other members. It returns no
  * secrets.
  */
-import type { Server } from 'node:http';
+import { createServer } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
-import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { TLSSocket } from 'node:tls';
-import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
-import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { Hono } from 'hono';
-import { stream } from 'hono/streaming';
 import { httpListener } from '../../base/calls/http.ts';
 import { only, serve } from '../../base/calls/serve.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { BackupServer } from '../backup/backup-server.ts';
 import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
-import type { AgentState } from './agent-state.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import { EXIT_PATH } from './exit-watch.ts';
 import { groupTls } from './group-tls.ts';
@@ -32,10 +27,19 @@ import {
 } from './proxy-checks.ts';
 import { NEWS_PATH } from '../proxy/routing/news.ts';
 import { serveNews } from '../proxy/routing/remote-news.ts';
+import {
+  closeOf,
+  headerOf,
+  json,
+  jsonBody,
+  routeListener,
+  type Exchange,
+  type Reply,
+  type Routes,
+} from './routes.ts';
 
-const ONLY_MEMBERS = 'only for members of this database';
-
-export type AgentApi = Hono<{ Bindings: HttpBindings }>;
+const ONLY_MEMBERS: Reply = ['only for members of this database', 403];
+const NO_SERVER: Reply = ['its server does not respond', 503];
 
 const METHODS = [
   'follow',
@@ -80,93 +84,86 @@ export function agentApi(
   >,
   self?: string,
   backup?: BackupServer,
-): AgentApi {
-  const state = (): Promise<AgentState> => agent.state();
-  const api: AgentApi = new Hono();
-  api.use(async (c, next) => {
-    if (self !== undefined) c.header(MEMBER_HEADER, self);
-    await next();
-  });
-  api.on('GET', [...CHECK_PATHS], async (c) => {
-    const [behind, serverState] = [c.req.query('behind'), c.req.header(STATE_HEADER)];
-    const check = { path: c.req.path, behind, serverState, proxy: remoteAddress(c) };
-    return c.text(...(await checkMember(agent.member, self, check)));
-  });
-  api.get(EXIT_PATH, async (c) => {
-    await agent.member?.untilExit(c.req.raw.signal);
-    return c.text('exited');
-  });
-  api.get('/member', async (c) => {
-    const memberState = await agent.member?.state();
-    if (memberState === undefined) return c.json({});
-    return c.json(
-      hasCertificate(c)
-        ? memberState
-        : { ...memberState, problem: memberState.problem && withoutServerText(memberState.problem) },
-    );
-  });
-  api.get('/logged', async (c) => {
-    if (!hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
-    const logged = await agent.member?.logged().catch(() => undefined);
-    return logged === undefined ? c.text('its server does not respond', 503) : c.text(logged);
-  });
-  api.get('/events', async (c) => {
-    if (!hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
-    const events = await agent.member?.events.read().catch(() => undefined);
-    return events === undefined ? c.text('its server does not respond', 503) : c.json(events);
-  });
-  api.post(COMPARE_PATH, async (c) => {
-    const { member } = agent;
-    if (member === undefined || !hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
-    const question = questionSchema.safeParse(await c.req.json().catch(() => undefined));
-    if (!question.success) return c.text('this release does not know that question', 400);
-    return c.text(await replyText(member.comparison.own.ask(question.data)));
-  });
-  api.get('/copy', async (c) => {
-    const { member } = agent;
-    const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
-    if (member === undefined || !hasCertificate(c) || !member.logins.mayClone(secret))
-      return c.text(ONLY_MEMBERS, 403);
-    if (!member.mayDonate) return c.text('its data is not verified to be up to date', 503);
-    return stream(c, async (out) => {
-      const gone = new AbortController();
-      out.onAbort(() => gone.abort());
-      await member.serveClone((data) => out.pipe(Readable.toWeb(data)), gone.signal);
-    });
-  });
-  if (backup !== undefined)
-    api
-      .use('/backup/*', async (c, next) => (hasCertificate(c) ? next() : c.text(ONLY_MEMBERS, 403)))
-      .route('/backup', backupApi(backup));
-  api.get('/live', (c) => c.text('live'));
-  api.get('/ready', async (c) => {
-    const { state: now, problem } = await state();
-    return now === 'ready'
-      ? c.text('ready')
-      : c.text(problem === undefined ? now : `${now}: ${problem}`, 503);
-  });
-  api.get('/metrics', async (c) =>
-    c.body(await agent.metrics(), 200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }),
-  );
-  api.post('/watch', async (c) => {
-    if (!agent.mayWatch(c.req.header(PROOF_HEADER) ?? '')) return c.text('only for the migrator', 403);
-    const ms = Number(c.req.query('for'));
-    if (!(ms > 0 && ms <= LONGEST_WATCH)) return c.text(`"for" must be between 1 and ${LONGEST_WATCH}`, 400);
-    const use = await agent.watch(ms);
-    return use === undefined ? c.text('its server does not respond', 503) : c.json(use);
-  });
-  api.post(NEWS_PATH, (c) => {
-    if (agent.news === undefined) return c.text('it is starting', 503, { connection: 'close' });
-    serveNews(agent.news, agent.applicationAccounts(), c.env.incoming, c.env.outgoing);
-    return RESPONSE_ALREADY_SENT;
-  });
-  api.get('/state', async (c) => c.json(await state()));
-  return api;
+): Routes {
+  return {
+    ...memberRoutes(agent, self),
+    ...(backup && backupRoutes(backup)),
+    'GET /live': () => ['live', 200],
+    'GET /ready': async () => {
+      const { state, problem } = await agent.state();
+      if (state === 'ready') return [state, 200];
+      return [problem === undefined ? state : `${state}: ${problem}`, 503];
+    },
+    'GET /state': async () => json(await agent.state()),
+    'GET /metrics': async () => [await agent.metrics(), 200, 'text/plain; version=0.0.4; charset=utf-8'],
+    'POST /watch': async (c) => {
+      if (!agent.mayWatch(headerOf(c, PROOF_HEADER) ?? '')) return ['only for the migrator', 403];
+      const ms = Number(c.query.get('for'));
+      if (!(ms > 0 && ms <= LONGEST_WATCH)) return [`"for" must be between 1 and ${LONGEST_WATCH}`, 400];
+      const use = await agent.watch(ms);
+      return use === undefined ? NO_SERVER : json(use);
+    },
+    [`POST ${NEWS_PATH}`]: ({ request, response }: Exchange) => {
+      if (agent.news === undefined) response.writeHead(503, { connection: 'close' }).end('it is starting');
+      else serveNews(agent.news, agent.applicationAccounts(), request, response);
+    },
+  };
+}
+
+function memberRoutes(agent: Pick<DatabaseAgent, 'member'>, self: string | undefined): Routes {
+  const checks = CHECK_PATHS.map((path): [string, Routes[string]] => [
+    `GET ${path}`,
+    (c) =>
+      checkMember(agent.member, self, {
+        path,
+        behind: c.query.get('behind') ?? undefined,
+        serverState: headerOf(c, STATE_HEADER),
+        proxy: c.request.socket.remoteAddress ?? '',
+      }),
+  ]);
+  return {
+    ...Object.fromEntries(checks),
+    [`GET ${EXIT_PATH}`]: async (c: Exchange) => {
+      await agent.member?.untilExit(closeOf(c));
+      return ['exited', 200];
+    },
+    'GET /member': async (c) => {
+      const state = await agent.member?.state();
+      if (state === undefined || hasCertificate(c)) return json(state ?? {});
+      return json({ ...state, problem: state.problem && withoutServerText(state.problem) });
+    },
+    'GET /logged': async (c) => {
+      if (!hasCertificate(c)) return ONLY_MEMBERS;
+      const logged = await agent.member?.logged().catch(() => undefined);
+      return logged === undefined ? NO_SERVER : [logged, 200];
+    },
+    'GET /events': async (c) => {
+      if (!hasCertificate(c)) return ONLY_MEMBERS;
+      const events = await agent.member?.events.read().catch(() => undefined);
+      return events === undefined ? NO_SERVER : json(events);
+    },
+    [`POST ${COMPARE_PATH}`]: async (c: Exchange) => {
+      const { member } = agent;
+      if (member === undefined || !hasCertificate(c)) return ONLY_MEMBERS;
+      const question = questionSchema.safeParse(await jsonBody(c, Infinity));
+      if (!question.success) return ['this release does not know that question', 400];
+      return [await replyText(member.comparison.own.ask(question.data)), 200];
+    },
+    'GET /copy': async (c) => {
+      const [{ member }, { response }] = [agent, c];
+      const secret = /^Bearer (.*)$/.exec(headerOf(c, 'authorization') ?? '')?.[1] ?? '';
+      if (member === undefined || !hasCertificate(c) || !member.logins.mayClone(secret)) return ONLY_MEMBERS;
+      if (!member.mayDonate) return ['its data is not verified to be up to date', 503];
+      response.flushHeaders();
+      await member.serveClone((data) => pipeline(data, response, { end: false }), closeOf(c));
+      return ['', 200];
+    },
+  };
 }
 
 /** The TLS server accepts no client without the members' certificate. */
-function hasCertificate({ env }: { readonly env?: Partial<HttpBindings> }): boolean {
-  return env?.incoming?.socket instanceof TLSSocket;
+function hasCertificate({ request }: Exchange): boolean {
+  return request.socket instanceof TLSSocket;
 }
 
 /** Removes MariaDB's own error text, which can contain row values. */
@@ -177,11 +174,9 @@ function withoutServerText(problem: string): string {
   );
 }
 
-function remoteAddress({ env }: { readonly env?: Partial<HttpBindings> }): string {
-  return env?.incoming?.socket.remoteAddress ?? '';
-}
-
 export interface AgentApiOptions {
+  /** This member's id, which every response names. */
+  readonly self: string | undefined;
   readonly port: number;
   /** The address to listen on. The default is every IPv4 and IPv6 address. */
   readonly host?: string | undefined;
@@ -196,23 +191,23 @@ export interface AgentApiOptions {
  * @throws OperationError if the port is in use
  */
 export async function serveAgentApi(
-  { fetch }: AgentApi,
-  { port, host, certificate, check }: AgentApiOptions,
+  routes: Routes,
+  { self, port, host, certificate, check }: AgentApiOptions,
 ): Promise<AgentListener> {
+  const listener = routeListener(routes, self === undefined ? {} : { [MEMBER_HEADER]: self });
   // The request of an SQL proxy lasts for as long as both run.
-  const plain = createAdaptorServer({ fetch, serverOptions: { requestTimeout: 0 } }) as Server;
+  const plain = createServer({ requestTimeout: 0 }, listener);
   const shortcut = (request: string, from: string): Promise<string> | undefined => {
     const found = parseCheck(request, from);
     return found && check(found).then(checkResponse);
   };
   if ((await certificate()) === undefined)
     return listenHttpAndHttps({ plain, shortcut, secure: undefined }, port, host);
-  const secure = createAdaptorServer({
-    fetch,
-    createServer: createSecureServer,
-    // Restored data arrives as one request, which may take hours.
-    serverOptions: { requestCert: true, rejectUnauthorized: true, requestTimeout: 0 },
-  }) as SecureServer;
+  // Restored data arrives as one request, which may take hours.
+  const secure = createSecureServer(
+    { requestCert: true, rejectUnauthorized: true, requestTimeout: 0 },
+    listener,
+  );
   const renewed = async (): Promise<SecureServer> => {
     secure.setSecureContext(groupTls((await certificate()) ?? ''));
     return secure;
@@ -220,15 +215,12 @@ export async function serveAgentApi(
   return listenHttpAndHttps({ plain, shortcut, secure: renewed }, port, host);
 }
 
-/**
- * Serves a `BackupServer` within its agent's API.
- * The caller must have authenticated the client, whose requests are then trusted.
- */
-function backupApi(server: BackupServer): Hono<{ Bindings: HttpBindings }> {
+/** Serves a `BackupServer` to clients with the certificate, whose requests are trusted. */
+function backupRoutes(server: BackupServer): Routes {
   const calls = { ...only(server, METHODS), ...only(server.site, ['fence', 'position', 'apply']) };
   const listener = httpListener(serve(calls, MAX_CALL_BYTES));
-  return new Hono<{ Bindings: HttpBindings }>().post('/call', ({ env: { incoming, outgoing } }) => {
-    listener(incoming, outgoing.setHeader(MEMBER_HEADER, server.id));
-    return RESPONSE_ALREADY_SENT;
-  });
+  return {
+    'POST /backup/call': (c) =>
+      hasCertificate(c) ? listener(c.request, c.response.setHeader(MEMBER_HEADER, server.id)) : ONLY_MEMBERS,
+  };
 }

@@ -26,6 +26,7 @@ import { ApplyBlockers } from '../replication/apply-blockers.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
 import { ReplicationMember } from '../replication/replication-member.ts';
 import type { ChildServer } from '../server/child-server.ts';
+import type { PollPause } from '../server/lull.ts';
 import { serverPaths, type ReplicationOptions } from '../server/server-config.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { volumeOf } from '../server/volume.ts';
@@ -52,9 +53,9 @@ const SESSION_TIMEOUT = 10_000;
 /** A comparison reads a table without a key in one statement, which may take this many ms. */
 const COMPARISON_TIMEOUT = 6 * 3_600_000;
 /** At rest, the proxies' checks of a replica share one state for this many ms. */
-const STATE_MAX_AGE = 900;
-/** The longest time for which such a check is held, in ms. */
-const REPLICA_POLL = 1_000;
+const STATE_MAX_AGE = 990;
+/** The longest time for which a check is held at rest, in ms. proxy-routes.ts relies on that of the primary. */
+const LONGEST_HOLD = { primary: 600, replica: 1_500 } as const;
 /** The interval between checks whether the lease holder has started to accept writes, in ms. */
 const OPEN_POLL = 10;
 const clock = (): number => performance.now();
@@ -65,6 +66,7 @@ export interface AgentMemberDependencies {
   readonly accounts: () => DatabaseAccounts;
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
+  readonly pause: PollPause;
   readonly settings: AgentSettings;
   readonly searchPath: string;
   readonly log: Log;
@@ -90,7 +92,7 @@ export class AgentMember {
   readonly #lifecycle: MemberLifecycle;
   #galera: GaleraServer | undefined;
   #lagsSince: number | undefined;
-  #lastState: { readonly state: MemberState; readonly at: number } | undefined;
+  #lastState: { readonly state: Promise<MemberState>; readonly at: number } | undefined;
 
   constructor(deps: AgentMemberDependencies) {
     const { membership, coordination, settings, searchPath, log, signal } = deps;
@@ -132,6 +134,7 @@ export class AgentMember {
       onReplace: ({ id }) => this.#errantFiles.save(id, () => this.peers.logged(id)),
     });
     const maintenance = {
+      pause: deps.pause,
       folder,
       database,
       connect: () => this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT),
@@ -159,7 +162,7 @@ export class AgentMember {
       self,
       schedule: membership.verify,
       connect: () => this.#server.connect(this.#accounts.admin, COMPARISON_TIMEOUT),
-      isResting: () => this.#server.isRunning && this.#lifecycle.member.isResting,
+      isResting: () => this.isResting,
       lastRepair: () => this.#repair.outcome,
       runId: () => this.#server.lastStart?.runId,
       keeper: () => this.#lifecycle.keeper,
@@ -315,6 +318,11 @@ export class AgentMember {
     return this.#lifecycle.member.acceptsWrites;
   }
 
+  /** The server runs, and its member has nothing to do. */
+  get isResting(): boolean {
+    return this.#server.isRunning && this.#lifecycle.member.isResting;
+  }
+
   get coWriter(): CoWriterHealth {
     const health = this.#lifecycle.member.coWriter ?? 'down';
     return this.differs ? 'down' : health;
@@ -333,7 +341,7 @@ export class AgentMember {
   /** Resolves when this member accepts writes, or shortly before the proxy's health check would time out. */
   async untilPrimary(): Promise<void> {
     const { self, failoverTimeout } = this.#deps.membership;
-    const end = clock() + 0.85 * checkTimeout(failoverTimeout);
+    const end = clock() + 0.9 * checkTimeout(failoverTimeout);
     while (!this.acceptsWrites && clock() < end) {
       const { keeper, stopped } = this.#lifecycle;
       if (stopped.aborted || keeper.lease?.primary === self) await keeper.nextChange(keeper.relax(OPEN_POLL));
@@ -341,11 +349,11 @@ export class AgentMember {
     }
   }
 
-  /** At rest, resolves when the lease changes, or well before the proxy's check of a replica would time out. */
-  async whileResting(): Promise<void> {
-    const { member, keeper, stopped } = this.#lifecycle;
-    if (member.isResting)
-      await keeper.nextChange(Math.min(REPLICA_POLL, this.#deps.membership.failoverTimeout / 2), stopped);
+  /** At rest, resolves when the lease changes, or well before the proxy's check for this role would time out. */
+  async whileResting(as: 'primary' | 'replica'): Promise<void> {
+    const [{ member, keeper, stopped }, { failoverTimeout }] = [this.#lifecycle, this.#deps.membership];
+    const timeout = as === 'primary' ? checkTimeout(failoverTimeout) : failoverTimeout;
+    if (member.isResting) await keeper.nextChange(Math.min(LONGEST_HOLD[as], 0.8 * timeout), stopped);
   }
 
   /** Runs until the agent stops. A primary then switches over first, if there is a standby. */
@@ -383,11 +391,9 @@ export class AgentMember {
     return isRecent ? last.state : this.#freshState();
   }
 
-  async #freshState(): Promise<MemberState> {
-    const at = clock();
-    const state = await this.#lifecycle.member.state();
-    this.#lastState = { state, at };
-    return state;
+  #freshState(): Promise<MemberState> {
+    this.#lastState = { at: clock(), state: this.#lifecycle.member.state() };
+    return this.#lastState.state;
   }
 
   async state(): Promise<MemberState> {

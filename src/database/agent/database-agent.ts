@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
@@ -25,13 +25,20 @@ import { serverMetrics } from '../metrics/server-metrics.ts';
 import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
+import { lullingPause, type PollPause } from '../server/lull.ts';
 import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
+import { serverPaths } from '../server/server-config.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
 import { selectSeries } from '../server/installed-series.ts';
 import { checkSeries, lastUsedVersion, programVersion } from '../server/server-version.ts';
-import { readSettings, settingsDigest, settingsFileBeside } from '../settings/settings-file.ts';
+import {
+  readSettings,
+  SETTINGS_FILE,
+  settingsDigest,
+  settingsFileBeside,
+} from '../settings/settings-file.ts';
 import { volumeOf } from '../server/volume.ts';
 import {
   accountFileNames,
@@ -70,6 +77,7 @@ export interface AgentDependencies {
 
 export class DatabaseAgent {
   readonly #deps: AgentDependencies;
+  readonly #pause: PollPause;
   /** Undefined until the agent has locked the data. */
   #child: ChildServer | undefined;
   #server: ServerSupervisor | undefined;
@@ -81,7 +89,18 @@ export class DatabaseAgent {
   #lastLogged = '';
 
   constructor(deps: AgentDependencies) {
+    const { accountsFolder, dataFolder, database, recordFile } = deps.settings;
+    // This is how MariaDB writes a dash in a file name.
+    const tables = join(serverPaths(dataFolder).data, database.replaceAll('-', '@002d'));
+    // Kubernetes changes a mounted file by replacing the link `..data`.
+    const settings =
+      recordFile === undefined ? [] : [{ path: dirname(recordFile), only: [SETTINGS_FILE, '..data'] }];
     this.#deps = deps;
+    this.#pause = lullingPause({
+      folders: [{ path: accountsFolder }, { path: tables }, ...settings],
+      isResting: () => this.#member?.isResting === true,
+      clock: () => performance.now(),
+    });
   }
 
   async state(): Promise<AgentState> {
@@ -186,6 +205,7 @@ export class DatabaseAgent {
       beforeStart: async () => this.#guard?.beforeStart(),
       output,
       clock,
+      pause: this.#pause,
       onChange: () => {
         this.#logState();
         this.#singleNews?.publish();
@@ -347,6 +367,7 @@ export class DatabaseAgent {
       accounts,
       child,
       supervisor,
+      pause: this.#pause,
       signal: this.#deps.end,
     });
     await this.#member.run();

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { messageOf } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
@@ -176,7 +176,7 @@ export class MemberLifecycle {
 
   async #observe(pause: number | undefined): Promise<PhaseResult> {
     const { repair, pendingRestore, isArchived, signal } = this.#deps;
-    if (pause !== undefined) await this.keeper.nextChange(pause, signal);
+    if (pause !== undefined) await this.keeper.nextChange(untilTick(pause, this.#deps.clock()), signal);
     if (signal.aborted || isSuperseded(this.generation, this.keeper.stored)) return {};
     if (repair.reconcile(this.keeper.lease)) return { hasRepair: true };
     return { pendingRestore: isArchived ? await pendingRestore() : undefined };

@@ -1,6 +1,6 @@
 /** What a member tells the SQL proxies: the same as its health checks say, and how long that holds. */
 import { isIP } from 'node:net';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import type { ClusterMember, CoWriterHealth } from '../cluster/member.ts';
@@ -73,20 +73,24 @@ export class MemberNews {
       const { primary, state } = keeper().lease ?? {};
       const isOpening =
         this.feed.hasFollowers && primary === self && state !== 'released' && !member().acceptsWrites;
-      await keeper().nextChange(isOpening ? keeper().relax(TIMING.opening) : TIMING.resting, signal);
+      await keeper().nextChange(isOpening ? keeper().relax(TIMING.opening) : this.#untilTick(), signal);
     }
     await checking;
   }
 
   async #keepCheckingReplica(signal: AbortSignal): Promise<void> {
     const { checkReplica, runId, clock } = this.#deps;
-    for (; !signal.aborted; await sleep(TIMING.resting, signal)) {
+    for (; !signal.aborted; await sleep(this.#untilTick(), signal)) {
       const run = runId();
       this.#checkingSince = clock();
       const access = this.feed.hasFollowers ? await checkReplica().catch((): Access => 'closed') : 'closed';
       [this.#replica, this.#checkingSince] = [{ access, runId: run }, undefined];
       if (this.feed.hasFollowers) this.feed.publish();
     }
+  }
+
+  #untilTick(): number {
+    return untilTick(TIMING.resting, this.#deps.clock());
   }
 
   #offer(): Offer {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import type { Log } from '../../base/log.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import {
   addressCommands,
   addServerCommands,
@@ -81,6 +81,6 @@ async function syncAddresses(
     for (const member of current) await update(member);
     const removed = [...known.keys()].filter((id) => current.every((member) => member.id !== id));
     for (const id of removed) if (await send(disableCommands(id, options))) known.delete(id);
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(untilTick(POLL_INTERVAL), signal);
   }
 }

@@ -28,6 +28,7 @@ async function agent(t: TestContext, { self, certificate, problem = PROBLEM }: A
     proxies: new ProxyRoutes(() => 0),
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
     noteLag: () => 0,
+    whileResting: async () => undefined,
     recentState: () => Promise.resolve({ role: 'replica', applies: true, behind: 0 }),
     logged: () => Promise.resolve('0-1-7'),
   };
@@ -43,6 +44,7 @@ async function agent(t: TestContext, { self, certificate, problem = PROBLEM }: A
   };
   const port = await freePort();
   const server = await serveAgentApi(agentApi(parts, self), {
+    self,
     port,
     host: HOST,
     certificate: async () => certificate,

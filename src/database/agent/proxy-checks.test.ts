@@ -46,6 +46,29 @@ test("a replica's check is held only while the proxy's verdict is right and undi
   }
 });
 
+test("the primary's check is held only while it is undisputed, and tells the state after the wait", async () => {
+  const member = {
+    untilPrimary: async () => undefined,
+    whileResting: async () => void (member.acceptsWrites = false),
+    acceptsWrites: true as boolean,
+    proxies: new ProxyRoutes(() => 0),
+    coWriter: 'down',
+    differs: false,
+    noteLag: () => 0,
+    recentState: async () => ({ role: 'primary' }),
+  } satisfies CheckedMember;
+  const status = async (verdict: string): Promise<number> => {
+    const check = {
+      path: '/primary',
+      behind: undefined,
+      serverState: STATE.replace('UP', verdict),
+      proxy: 'a',
+    };
+    return (await checkMember(member, 'db-1', check))[1];
+  };
+  assert.deepEqual([await status('DOWN'), await status('UP 1/2'), await status('UP')], [200, 200, 503]);
+});
+
 test('a check drains a replica that is behind, and fails for one that differs or stays behind', async () => {
   const member: CheckedMember = {
     untilPrimary: async () => undefined,

@@ -1,5 +1,5 @@
 /**
- * Responds to the proxies' health checks. Each agent gets about five a second from every proxy, and Node's HTTP server
+ * Responds to the proxies' health checks. Each agent gets up to five a second from every proxy, and Node's HTTP server
  * takes several times as long for one as the socket does. So a check that arrives in one piece is answered on the
  * socket, and the API's routes serve all others with the same function.
  */
@@ -31,7 +31,7 @@ export interface CheckedMember {
   readonly differs: boolean;
   readonly proxies: ProxyRoutes;
   untilPrimary(): Promise<void>;
-  whileResting(): Promise<void>;
+  whileResting(as: 'primary' | 'replica'): Promise<void>;
   recentState(): Promise<MemberState>;
   noteLag(isBehind: boolean): number;
 }
@@ -67,6 +67,9 @@ async function checkPrimary(member: CheckedMember, { serverState, proxy }: Proxy
   // Long polling: a proxy that already has this member marked down gets its response when the member is promoted, so
   // it can poll far less often.
   if (serverState?.startsWith('DOWN') === true) await member.untilPrimary();
+  // A primary that stops responding is marked down no later for this wait, because the check's timeout is running.
+  else if (serverState?.startsWith('UP;') === true && member.acceptsWrites)
+    await member.whileResting('primary');
   const isPrimary = member.acceptsWrites;
   member.proxies.recordCheck(proxy, isPrimary);
   return isPrimary ? ['primary', 200] : NO;
@@ -76,7 +79,7 @@ async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<C
   // HAProxy opens a connection for each check, so at rest one that would change nothing is a long poll. After a failed
   // check its state is `UP 1/2`, and the next gets the whole timeout.
   if (check.serverState?.startsWith(member.acceptsWrites ? 'DOWN;' : 'UP;') === true)
-    await member.whileResting();
+    await member.whileResting('replica');
   return replicaResult(member, await member.recentState(), Number(check.behind ?? Number.MAX_VALUE));
 }
 

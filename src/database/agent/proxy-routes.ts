@@ -6,7 +6,7 @@
 import { sleep } from '../../base/sleep.ts';
 import { FALL } from '../cluster/proxy-config.ts';
 
-/** Each proxy polls five times a second, so one that has not polled for this many ms has stopped. */
+/** Each proxy polls more than once a second, so one that has not polled for this many ms has stopped. */
 const PROXY_TIMEOUT = 1_500;
 const POLL = 5;
 

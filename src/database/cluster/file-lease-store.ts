@@ -3,17 +3,18 @@
  * writers of the same version cannot both succeed, even if they are killed. The highest version is the current lease.
  */
 import { randomUUID } from 'node:crypto';
-import { watch } from 'node:fs';
-import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
+import { readFileSync, watch } from 'node:fs';
+import { link, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
 import { NO_LEASE, parseLease, type DatabaseLease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 
 /** The number of old versions that are kept, so that a concurrent reader still finds its file. */
 const KEPT = 8;
 /** The polling interval when the file system sends no event, in ms. */
-const POLL_INTERVAL = 2_000;
+const POLL_INTERVAL = 6_000;
 /** A version is written under this prefix first. */
 const DRAFT = 'new-';
 
@@ -21,6 +22,8 @@ export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
   /** Resolves when the folder has changed since the last call of `news` returned. */
   #change: Promise<void> | undefined;
+  /** The version that was last read. */
+  #version = 0;
 
   /** @param folder is created if it is missing, and must contain nothing else */
   constructor(folder: string) {
@@ -30,8 +33,10 @@ export class FileLeaseStore implements LeaseStore {
   async read(_signal?: AbortSignal): Promise<DatabaseLease> {
     for (;;) {
       const last = (await this.#versions()).at(-1);
+      this.#version = last ?? 0;
       if (last === undefined) return NO_LEASE;
-      const text = await readFile(this.#file(last), 'utf8').catch(() => undefined);
+      // A version is written before it is listed, so it is in the page cache. See small-file.ts.
+      const text = orUndefined(() => readFileSync(this.#file(last), 'utf8'));
       // If the file was removed in the meantime, there is a later version.
       if (text !== undefined) return { ...parseLease(text), version: last };
     }
@@ -75,7 +80,8 @@ export class FileLeaseStore implements LeaseStore {
         signal.removeEventListener('abort', end);
         resolve();
       };
-      watcher.on('error', end).on('change', (_, name) => String(name).startsWith(DRAFT) || end());
+      const isNews = (name: string): boolean => !name.startsWith(DRAFT) && !(Number(name) < this.#version);
+      watcher.on('error', end).on('change', (_, name) => isNews(String(name)) && end());
       signal.addEventListener('abort', end, { once: true });
     });
   }

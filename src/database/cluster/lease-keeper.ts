@@ -4,7 +4,7 @@
  * may consider it expired.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { LeaseStore } from './lease-store.ts';
 import { isOfGeneration, showsLife, type DatabaseLease, type Generation, type LeaseChange } from './lease.ts';
 import {
@@ -199,7 +199,7 @@ export class LeaseKeeper {
     const { clock } = this.#deps;
     let busyUntil = 0;
     while (!signal.aborted) {
-      const tick = clock() < busyUntil ? TICK : IDLE_TICK;
+      const tick = untilTick(clock() < busyUntil ? TICK : IDLE_TICK, clock());
       const due = clock() + tick;
       await sleep(tick, signal);
       this.#delay.note(clock() - due, clock());

@@ -4,7 +4,7 @@
  * decide when the member reconciles. What it then decides never depends on them, so a lost one costs time and nothing else.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { DatabaseLease } from './lease.ts';
 import type { MemberAddress } from './member.ts';
@@ -13,7 +13,7 @@ import type { MemberAddress } from './member.ts';
 const ALERT = 1_000;
 /** The period over which writes are counted, in ms. */
 const WINDOW = 1_000;
-/** With more transactions per second than this, the application is writing. The heartbeat and the ledger make six. */
+/** With more transactions per second than this, the application is writing. The heartbeat and the ledger make up to six. */
 const QUIET_RATE = 9;
 /** Writes that advance show that nothing hangs, so the pause is then this many times as long. */
 const ADVANCING_FACTOR = 5;
@@ -28,6 +28,7 @@ export interface PaceDependencies {
 
 /** How a member may rest. */
 export interface Rest {
+  /** The rest ends at the next multiple of this, together with the agent's other periodic work. */
   readonly ms: number;
   /** The member whose exit ends the rest. */
   readonly watching?: MemberAddress | undefined;
@@ -95,7 +96,7 @@ export class ReconcilePace {
     const isCalm = rest !== undefined && clock() >= this.#alertUntil && !signal.aborted;
     this.isResting = isCalm && clock() >= this.#writingUntil;
     if (!isCalm || !(this.isResting || this.#isAdvancing)) return sleep(interval, signal);
-    const ms = this.isResting ? rest.ms : ADVANCING_FACTOR * this.#interval;
+    const ms = this.isResting ? untilTick(rest.ms, clock()) : ADVANCING_FACTOR * this.#interval;
     return this.#wait({ ...rest, ms: Math.max(interval, ms) });
   }
 

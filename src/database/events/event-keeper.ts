@@ -1,6 +1,6 @@
 /** Runs a member's event scheduler while it is the primary, and keeps its events' status in step with the others' (see event-plan.ts). */
 import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import { isFatal } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
@@ -38,7 +38,7 @@ export class EventKeeper {
   readonly #deps: EventKeeperDependencies;
   #session: ServerSession | undefined;
   #primarySince: number | undefined;
-  #readAt = -Infinity;
+  #readDue = -Infinity;
   /** When each event with an unknown status was first seen so. */
   #unknown = new Map<string, number>();
   /** The events whose new status the scheduler has yet to load. */
@@ -69,7 +69,8 @@ export class EventKeeper {
     while (!signal.aborted) {
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
       // Without events, it makes no difference how soon the scheduler follows the role.
-      await sleep(this.#deps.isResting() && !this.#hasEvents ? TIMING.events : TIMING.role, signal);
+      const pause = this.#deps.isResting() && !this.#hasEvents ? TIMING.events : TIMING.role;
+      await sleep(untilTick(pause, this.#deps.clock()), signal);
     }
     this.#disconnect();
   }
@@ -82,8 +83,8 @@ export class EventKeeper {
       return this.#disconnect();
     }
     const hasRoleChanged = isPrimary() ? this.#primarySince === undefined : this.isScheduling;
-    if (!hasRoleChanged && clock() - this.#readAt < TIMING.events) return;
-    this.#readAt = clock();
+    if (!hasRoleChanged && clock() < this.#readDue) return;
+    this.#readDue = clock() + untilTick(TIMING.events, clock()) - TIMING.role / 2;
     const session = await this.#connect();
     if (session !== undefined) await this.#update(session);
   }

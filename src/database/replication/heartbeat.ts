@@ -2,7 +2,7 @@
  * The primary writes heartbeat rows continuously. An acknowledged row proves that the standby has everything before it,
  * and counts as a lease renewal. An unreachable lease store therefore causes no failover by itself.
  */
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import { BEAT, HEARTBEAT_TABLE } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
@@ -24,7 +24,7 @@ const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEP
 /** Returns the pause between two heartbeats, in ms. */
 export function heartbeatInterval(keeper: LeaseKeeper, isResting: boolean): number {
   // The primary turns to the lease store when half of the term has passed without an acknowledgement.
-  if (isResting) return Math.min(keeper.relax(REST_INTERVAL), keeper.term / 3);
+  if (isResting) return Math.min(keeper.relax(REST_INTERVAL), 0.4 * keeper.term);
   return Math.min(keeper.relax(INTERVAL), keeper.term / 6);
 }
 
@@ -41,7 +41,8 @@ export async function runHeartbeat(
   const { keeper } = deps;
   const heart = new HeartbeatWriter(deps, pace);
   while (!signal.aborted) {
-    await sleep(heartbeatInterval(keeper, pace.isResting), signal);
+    const interval = heartbeatInterval(keeper, pace.isResting);
+    await sleep(pace.isResting ? untilTick(interval, deps.clock()) : interval, signal);
     const epoch = keeper.held;
     if (epoch === undefined || !isOpen() || !keeper.hasStandby) heart.rest();
     else await heart.beat(epoch);

@@ -1,5 +1,5 @@
 /** Keeps the primary's position, the standby's lag and the timeouts up to date in the lease. */
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
@@ -13,7 +13,7 @@ const TIMING = {
   poll: 250,
   restPoll: 1_000,
   /** A lag grows by at most a second per second, so a standby without one is polled this rarely at rest. */
-  rest: 2_500,
+  rest: 4_500,
   /** The interval between polls of the standby, and between position updates while the primary has the only copy. */
   progress: 1_000,
   /**
@@ -42,7 +42,7 @@ export class PrimaryReport {
   async run(serving: () => RunningServer | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
-      await sleep(this.#pace.isResting ? TIMING.restPoll : TIMING.poll, signal);
+      await sleep(untilTick(this.#pace.isResting ? TIMING.restPoll : TIMING.poll, clock()), signal);
       const [running, { lease }] = [serving(), keeper];
       if (running === undefined || lease?.state !== 'active') {
         await keeper.untilHeld(signal);

@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
 import { CloneRole } from './clone-role.ts';
@@ -29,9 +29,9 @@ import { StandbyRole } from './standby-role.ts';
 const TIMING = {
   renewal: 300,
   reconcile: 20,
-  /** The pauses at rest. The standby's is a little longer than the heartbeat's interval, so that each poll finds one. */
-  primaryRest: 1_000,
-  replicaRest: 1_000,
+  /** The pauses at rest. The standby's is the heartbeat's interval. */
+  primaryRest: 2_000,
+  replicaRest: 2_000,
   /** A primary whose server does not respond for this long is replaced, if a standby is there. */
   hang: 3_000,
   /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
@@ -179,7 +179,7 @@ export class ReplicationMember implements ClusterMember {
   #replicaRest(isTheStandby: boolean, primary: MemberAddress | undefined): Rest | undefined {
     if (!this.#replica.isSteady) return undefined;
     if (!isTheStandby) return { ms: TIMING.replicaRest };
-    const ms = heartbeatInterval(this.#deps.keeper, true) + TIMING.reconcile;
+    const ms = heartbeatInterval(this.#deps.keeper, true);
     return this.#standby.isSteady ? { ms, watching: primary } : undefined;
   }
 
@@ -377,7 +377,8 @@ export class ReplicationMember implements ClusterMember {
       await keeper.untilHeld(signal);
       // A hang is acted on as soon as it has lasted too long, and not only at the next renewal.
       const left = keeper.stretch(TIMING.hang) - this.#stuckFor;
-      const pause = left > 0 ? Math.min(left, TIMING.renewal) : TIMING.renewal;
+      const usual = this.isResting ? untilTick(heartbeatInterval(keeper, true), clock()) : TIMING.renewal;
+      const pause = left > 0 ? Math.min(left, usual) : usual;
       await sleep(pause, signal);
       this.#stuckFor += Math.min(pause, clock() - (this.#reconcilingSince ?? clock()));
       const { held, lease } = keeper;

@@ -8,7 +8,8 @@ import { claimOf, failoverOf, isStandby, type DatabaseLease } from '../cluster/l
 import type { RunningServer } from '../cluster/member.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import { sequenceOf } from './gtid.ts';
-import { replicaStatus } from './replication-sql.ts';
+import { heartbeatInterval } from './heartbeat.ts';
+import { replicaStatus, type ReplicaStatus } from './replication-sql.ts';
 import { STOPPED, type ReplicaRole } from './replica-role.ts';
 
 /** Stopping the I/O thread takes a second when the primary hangs, so it begins this many ms before the timeout. */
@@ -58,14 +59,7 @@ export class StandbyRole {
   async #listen(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { clock, keeper } = this.#deps;
     const since = clock();
-    const status = await replicaStatus(running.session);
-    this.isSteady = false;
-    if (status !== undefined && status.received !== this.#received) {
-      this.#received = status.received;
-      this.isSteady = status.receives && status.applies;
-      this.#pace.noteWrites(sequenceOf(status.received));
-      keeper.sawPrimaryAlive(since);
-    }
+    this.#note(await replicaStatus(running.session), since);
     if (keeper.unresponsiveFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))
       this.#hasStopped = false;
     else if (lease.state === 'active' && !this.#hasStopped) {
@@ -73,6 +67,19 @@ export class StandbyRole {
       await this.#replica.stopReceiving(running);
       this.#received = (await replicaStatus(running.session))?.received ?? '';
     }
+  }
+
+  #note(status: ReplicaStatus | undefined, since: number): void {
+    const { keeper } = this.#deps;
+    const hasAdvanced = status !== undefined && status.received !== this.#received;
+    if (hasAdvanced) {
+      this.#received = status.received;
+      this.#pace.noteWrites(sequenceOf(status.received));
+      keeper.sawPrimaryAlive(since);
+    }
+    // The first rest ends at the agent's next tick, which may come before the next heartbeat.
+    const isEarly = this.#pace.isResting && keeper.unresponsiveFor < 0.9 * heartbeatInterval(keeper, true);
+    this.isSteady = (hasAdvanced || isEarly) && status?.receives === true && status.applies;
   }
 
   /** Returns why the primary is gone, or undefined while it may still be serving. */

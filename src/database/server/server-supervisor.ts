@@ -14,7 +14,7 @@ import { skipCausalReads } from '../causal-reads.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type ConnectionUse, type DatabaseProbeResult } from '../probe.ts';
 import { givenSettingsFile, LiveSettings } from '../settings/live-settings.ts';
-import { QueryLogs } from '../settings/query-logs.ts';
+import { queryLogFiles, QueryLogs } from '../settings/query-logs.ts';
 import { errorNumber } from '../server-error.ts';
 import { dynamicSettings } from '../settings/restart-settings.ts';
 import type { Query } from '../settings/set-variables.ts';
@@ -38,6 +38,7 @@ import { isRunning, type ServerProcess, type ServerRun } from './server-process.
 import { OWN_SESSION } from './server-session.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { ServerVersion } from './server-version.ts';
+import { usualPause, type PollPause } from './lull.ts';
 import { ServerWatch } from './server-watch.ts';
 import { ToolFailure } from './tools.ts';
 
@@ -52,6 +53,8 @@ export interface ServerSupervisorDependencies {
   /** A clock in ms whose origin does not change while the server runs. */
   readonly clock: () => number;
   readonly onChange: () => void;
+  /** May lengthen the pauses between the probes of a ready server. */
+  readonly pause?: PollPause;
   /** Stops supervising, and leaves the server running. */
   readonly signal: AbortSignal;
 }
@@ -183,8 +186,11 @@ export class ServerSupervisor {
   }
 
   #startProbing(): ServerWatch {
-    const { onChange, signal } = this.#deps;
-    return new ServerWatch((probeSignal) => this.#probe(probeSignal), onChange, signal);
+    const { onChange, signal, pause = usualPause } = this.#deps;
+    // Reads fill the query logs even while the member is at rest.
+    const hasLogs = (): boolean => Object.keys(queryLogFiles(this.settings ?? {})).length > 0;
+    const pauseOfReady: PollPause = (...usual) => (hasLogs() ? usualPause : pause)(...usual);
+    return new ServerWatch((probeSignal) => this.#probe(probeSignal), onChange, signal, pauseOfReady);
   }
 
   async #probe(signal: AbortSignal): Promise<ServerState | undefined> {

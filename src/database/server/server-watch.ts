@@ -1,14 +1,13 @@
 /** Probes a server: frequently until it first responds, and then every second. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import { sleep } from '../../base/sleep.ts';
+import { usualPause, type PollPause } from './lull.ts';
 import type { ServerState } from './server-state.ts';
 
 /** The intervals between probes, in ms. The last is the longest delay that a timer supports. */
 const STARTING_INTERVAL = 30;
 const INTERVAL = 1_000;
 const FOREVER = 2 ** 31 - 1;
-/** While its owner is at rest, a ready server is probed only once in this many intervals. */
-const REST_INTERVALS = 6;
 
 /** Probes once. Undefined means that no server is running, and pauses probing until the watch is reset. */
 export type ServerProbe = (signal: AbortSignal) => Promise<ServerState | undefined>;
@@ -17,7 +16,7 @@ export class ServerWatch {
   readonly #probe: ServerProbe;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
-  readonly #isResting: () => boolean;
+  readonly #pauseOfReady: PollPause;
   #state: ServerState = { state: 'starting' };
   #hasResponded = false;
   #probed: PromiseWithResolvers<void> | undefined;
@@ -28,9 +27,9 @@ export class ServerWatch {
     probe: ServerProbe,
     onChange: () => void,
     signal: AbortSignal,
-    isResting = (): boolean => false,
+    pauseOfReady: PollPause = usualPause,
   ) {
-    this.#isResting = isResting;
+    this.#pauseOfReady = pauseOfReady;
     this.#probe = probe;
     this.#onChange = onChange;
     signal.addEventListener('abort', () => this.#currentProbe.abort(), { once: true });
@@ -73,8 +72,8 @@ export class ServerWatch {
   }
 
   async #pause(signal: AbortSignal): Promise<void> {
-    const mayRest = this.#state.state === 'ready' && this.#isResting();
-    await sleep(untilTick(mayRest ? REST_INTERVALS * INTERVAL : INTERVAL), signal, { ref: false });
+    const pause = this.#state.state === 'ready' ? this.#pauseOfReady : usualPause;
+    await sleep(...pause(INTERVAL, signal), { ref: false });
   }
 
   #note(answer: ServerState): void {

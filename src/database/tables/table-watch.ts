@@ -3,7 +3,8 @@
  * rule out.
  */
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import { sleep } from '../../base/sleep.ts';
+import { usualPause, type PollPause } from '../server/lull.ts';
 import { hexText, quotedName } from '../accounts.ts';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import type { MemberState } from '../cluster/member.ts';
@@ -17,6 +18,7 @@ import { tablesFingerprint } from './tables-fingerprint.ts';
 export interface TableWatchDependencies extends MaintenanceDependencies {
   readonly database: string;
   readonly isPrimary: () => boolean;
+  readonly pause?: PollPause;
   /**
    * Returns each other member's state, or undefined for one that does not respond. Without it MEMORY tables are not
    * resent.
@@ -54,7 +56,9 @@ export class TableWatch {
     while (!signal.aborted) {
       // A failure here, such as a locked table, is retried at the next poll.
       if (await this.#refresh()) await this.#resendMemoryTables().catch(() => undefined);
-      await sleep(untilTick(POLL_MS), signal);
+      // No file shows that a replica has restarted, and needs the rows of a MEMORY table.
+      const { pause = usualPause } = this.#tables.some(({ engine }) => engine === 'MEMORY') ? {} : this.#deps;
+      await sleep(...pause(POLL_MS, signal));
     }
   }
 

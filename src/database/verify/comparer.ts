@@ -18,7 +18,7 @@ import { dueReason, takenOver, withDueRun } from './record-changes.ts';
 import { RepairOrders } from './repair-orders.ts';
 import { Survey, type SurveyDependencies } from './survey.ts';
 import type { ComparisonDependencies } from './table-comparison.ts';
-import { untilTick } from '../../base/sleep.ts';
+import { usualPause, type PollPause } from '../server/lull.ts';
 import type { Queryable } from '../compare/read-objects.ts';
 
 /** All values are in ms. */
@@ -49,6 +49,7 @@ export interface ComparerDependencies extends SurveyDependencies, Omit<Compariso
   readonly isPrimary: () => boolean;
   /** The member has restarted with another keeper. */
   readonly isOver: () => boolean;
+  readonly pause?: PollPause;
   readonly log: Log;
 }
 
@@ -103,8 +104,10 @@ export class Comparer {
     const { keeper } = this.#deps;
     const isAwaited = keeper.lease?.wanted !== null;
     const working = isAwaited ? this.#working : undefined;
-    const ms = isAwaited && working === undefined ? TIMING.hurry : untilTick(TIMING.poll);
-    const next = keeper.nextChange(keeper.relax(ms), signal);
+    const { pause = usualPause } = !isAwaited && this.#isAtRest ? this.#deps : {};
+    const [ms, end] =
+      isAwaited && working === undefined ? [TIMING.hurry, signal] : pause(TIMING.poll, signal);
+    const next = keeper.nextChange(keeper.relax(ms), end);
     await Promise.race([next, working ?? next]);
   }
 

@@ -7,6 +7,7 @@ import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
+import type { PollPause } from '../server/lull.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { Comparer } from './comparer.ts';
@@ -33,6 +34,7 @@ export interface MemberComparisonDependencies extends OwnCopyDependencies {
   readonly isPrimary: () => boolean;
   /** The server runs, and its member has nothing to do. */
   readonly isResting: () => boolean;
+  readonly pause?: PollPause;
   readonly others: () => readonly string[];
   readonly stateOf: (server: string) => Promise<MemberState | undefined>;
   /** Sends a question to another member's agent, and returns the body of its response. */

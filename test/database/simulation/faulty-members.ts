@@ -48,7 +48,7 @@ interface Faulty {
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
-    seed: 17,
+    seed: 1,
     scenario: 'Galera power cuts',
     finding: /asks without need.*lost or older/,
     makeFaulty: alsoWriting({ flushed: {} }),

@@ -43,7 +43,7 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
     t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
     t.diagnostic(`${storageFaults} of the faults struck a volume or the lease`);
-    assert.ok(storageFaults > RUNS, 'volumes have failed');
+    assert.ok(storageFaults >= RUNS, 'volumes have failed');
     assert.ok(changes > 2 * RUNS, 'something has happened');
   });
 

@@ -25,6 +25,7 @@ import {
 } from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
 import { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
+import { restingPause } from '../../../database/server/lull.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
 import { serverPaths } from '../../../database/server/server-config.ts';
@@ -312,7 +313,12 @@ export class MachineMembers {
   }
 
   #watch(id: string): ServerWatch {
-    const watch = new ServerWatch(() => this.#probe(id), this.#onChange, this.#signal, this.#deps.isResting);
+    const watch = new ServerWatch(
+      () => this.#probe(id),
+      this.#onChange,
+      this.#signal,
+      restingPause(this.#deps.isResting),
+    );
     this.#watches.set(id, watch);
     return watch;
   }

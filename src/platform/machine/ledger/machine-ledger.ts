@@ -6,6 +6,7 @@ import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
 import { SMALL_MALLOC } from '../../../base/small-heap.ts';
+import { restingPause } from '../../../database/server/lull.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../../observation.ts';
 import { ownBuild } from '../../../base/own-build.ts';
@@ -120,7 +121,7 @@ export class MachineLedger {
       () => this.#probe(),
       this.#onChange,
       this.#end.signal,
-      this.#deps.isResting,
+      restingPause(this.#deps.isResting),
     );
     return this.#watch.state;
   }
