@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pollUntil } from '../../base/poll.ts';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
+import { FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG } from '../server/flushing.ts';
 import { GaleraMember } from './galera-member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 
@@ -212,7 +213,7 @@ test('a writer is in the lease before its first write, and takes none if it cann
     const over = new AbortController();
     const steps: unknown[] = [];
     const run = async (...statements: string[]): Promise<void> =>
-      void steps.push(...statements.filter((sql) => /^FLUSH|read_only/.test(sql)));
+      void steps.push(...statements.filter((sql) => /^FLUSH|read_only|trx_commit/.test(sql)));
     const change = async ({ writers, flushed }: LeaseChange): Promise<boolean> => {
       if (writers === undefined) return true;
       steps.push(flushed);
@@ -224,7 +225,13 @@ test('a writer is in the lease before its first write, and takes none if it cann
       AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]),
     );
     const opening = isRecorded ? ['SET GLOBAL read_only = 0'] : [];
-    assert.deepEqual(steps, ['FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS', { a: `${UUID}:17` }, ...opening]);
+    assert.deepEqual(steps, [
+      FLUSH_EVERY_COMMIT,
+      FLUSH_REDO_LOG,
+      FLUSH_REDO_LOG,
+      { a: `${UUID}:17` },
+      ...opening,
+    ]);
   }
 });
 
