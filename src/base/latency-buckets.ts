@@ -13,10 +13,6 @@ export function total(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-export function sumOf(histograms: readonly Histogram[]): Histogram {
-  return LATENCY_BOUNDS.map((_, at) => total(histograms.map((one) => one[at] ?? 0)));
-}
-
 export function growthOf(before: Histogram, after: Histogram): Histogram {
   return after.map((count, at) => Math.max(0, count - (before[at] ?? 0)));
 }

@@ -8,7 +8,7 @@ import type {
   RolloutObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../platform/sample-observations.ts';
+import { sampleInstance } from '../../test/support/sample-observations.ts';
 import { componentOfStep } from '../platform/step.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { OUTAGE } from '../../test/support/statuses.ts';
-import { BARE_STATUS } from '../platform/sample-observations.ts';
+import { BARE_STATUS } from '../../test/support/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { conditionsOf } from './conditions.ts';
 import type { ReconcileResult } from './reconcile.ts';

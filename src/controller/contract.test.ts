@@ -10,7 +10,7 @@ import type {
   Observation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../platform/sample-observations.ts';
+import { sampleInstance } from '../../test/support/sample-observations.ts';
 import {
   announcedContract,
   contractBlocker,

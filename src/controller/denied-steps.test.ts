@@ -4,7 +4,7 @@ import type { App } from '../app/model.ts';
 import { parseApp } from '../app/parse.ts';
 import type { ObjectObservation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
-import { sampleObservation } from '../platform/sample-observations.ts';
+import { sampleObservation } from '../../test/support/sample-observations.ts';
 import type { ClusterStep, UpkeepStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';

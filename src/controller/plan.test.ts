@@ -12,7 +12,7 @@ import type {
   RouterObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../platform/sample-observations.ts';
+import { sampleInstance } from '../../test/support/sample-observations.ts';
 import { componentOfStep, type MachineStep } from '../platform/step.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';

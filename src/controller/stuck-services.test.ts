@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, Observation, RolloutObservation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance, sampleObservation } from '../platform/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../test/support/sample-observations.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile } from './reconcile.ts';
 

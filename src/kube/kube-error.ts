@@ -64,11 +64,6 @@ export function alreadyExists(error: unknown): error is KubeApiError {
   return hasCode(error, 409) && error.reason === 'AlreadyExists';
 }
 
-/** The requested resource version has expired. The caller should list again. */
-export function isGone(error: unknown): error is KubeApiError {
-  return hasCode(error, 410);
-}
-
 /** The server is overloaded and has not processed the request. */
 export function isThrottled(error: unknown): error is KubeApiError {
   return hasCode(error, 429);

@@ -179,11 +179,9 @@ test('during an outage it keeps its objects, reports the problem, and recovers b
   };
   cluster.endWatches('destroy');
   await eventually('a failure', () => cluster.errors.length > 0);
-  const before = informer.lastContact;
   await eventually('a few failures', () => cluster.errors.length > 3);
   assert.match(String(informer.problem), /Cannot reach/);
   assert.equal(informer.all().length, 1);
-  assert.equal(informer.lastContact, before);
   cluster.put('b');
   cluster.interfere = () => false;
   await eventually('b is told', () => cluster.reported.includes('b'));

@@ -5,7 +5,6 @@ import {
   alreadyExists,
   isConflict,
   isForbidden,
-  isGone,
   KubeApiError,
   KubeUnreachable,
 } from '../../src/kube/kube-error.ts';
@@ -74,7 +73,7 @@ test('API errors are distinguished, and say what was attempted', async (t) => {
   assert.equal(alreadyExists(conflict), false);
   assert.ok(alreadyExists(await refused(409, 'AlreadyExists')));
   assert.ok(isForbidden(await refused(403, 'Forbidden')));
-  assert.ok(isGone(await refused(410, 'Expired')));
+  assert.equal(((await refused(410, 'Expired')) as KubeApiError).code, 410);
   assert.equal(api.asked.length, 4);
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
-import { BARE_STATUS } from '../../platform/sample-observations.ts';
+import { BARE_STATUS } from '../../../test/support/sample-observations.ts';
 import { isDecided } from '../readiness.ts';
 import { statusOfApp, withPendingOverrides } from './app-status.ts';
 

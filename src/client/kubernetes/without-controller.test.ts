@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HEALTHY } from '../../../test/support/statuses.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import { BARE_STATUS, readyInstance } from '../../platform/sample-observations.ts';
+import { BARE_STATUS, readyInstance } from '../../../test/support/sample-observations.ts';
 import { withoutController } from './without-controller.ts';
 
 const instances = ['a', 'b', 'c'].map((id) => readyInstance(id));

@@ -5,7 +5,7 @@ import { defined } from '../../base/defined.ts';
 import { AWAITS_RESTART } from '../../database/cluster/restart-order.ts';
 import { holdReason } from '../../database/migration-hold.ts';
 import { HISTORY_SPAN } from '../../platform/history.ts';
-import { BARE_STATUS } from '../../platform/sample-observations.ts';
+import { BARE_STATUS } from '../../../test/support/sample-observations.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import { Timeline, type Snapshot } from './timeline.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../../test/support/sample-observations.ts';
 import { withUsers } from './user-counts.ts';
 
 const app = parseApp(

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
 import type { DatabaseObservation, Observation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
-import { sampleObservation } from '../../platform/sample-observations.ts';
+import { sampleObservation } from '../../../test/support/sample-observations.ts';
 import { planMigrations } from './migrations.ts';
 
 function prepared(topology: string): ResolvedApp {

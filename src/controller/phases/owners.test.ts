@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../../test/support/sample-observations.ts';
 import { equallyWeighted } from '../../routing/tables/member.ts';
 import { steadyTable } from '../../routing/tables/steady.ts';
 import type { PhaseInput } from '../phase.ts';

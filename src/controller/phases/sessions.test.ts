@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import type { InstanceObservation, InstanceState, Observation } from '../../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../platform/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../../test/support/sample-observations.ts';
 import type { SessionStep } from '../../platform/step.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';

@@ -67,7 +67,6 @@ export class Informer<T extends KubeObject> {
   /** The resource version to resume from, or undefined if a list is needed. */
   #version: string | undefined;
   #listedAt = 0;
-  #lastContact: number | undefined;
   /** Whether the current watch has delivered an event. */
   #hasDelivered = false;
   #problem: unknown;
@@ -90,14 +89,6 @@ export class Informer<T extends KubeObject> {
 
   get hasSynced(): boolean {
     return this.#hasSynced;
-  }
-
-  /**
-   * The time of the last contact with the API server, in ms since the epoch. The copy is stale if this is older than
-   * `silence`.
-   */
-  get lastContact(): number | undefined {
-    return this.#lastContact;
   }
 
   /** The error that currently keeps it from being up to date, if any. */
@@ -200,7 +191,6 @@ export class Informer<T extends KubeObject> {
   }
 
   #noteContact(): void {
-    this.#lastContact = Date.now();
     this.#problem = undefined;
   }
 
@@ -219,7 +209,7 @@ export class Informer<T extends KubeObject> {
  * A watch, which delivers one JSON event on each line until the server ends it
  * (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes).
  * Yields events until the server ends the watch.
- * @throws KubeApiError; if it `isGone`, list again
+ * @throws KubeApiError; after a 410, list again
  */
 async function* watch<T extends KubeObject>(
   client: KubeClient,

@@ -4,7 +4,7 @@ import { appFromData } from '../../../app/parse.ts';
 import type { RouterState } from '../../../routing/router/router-state.ts';
 import { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../sample-observations.ts';
+import { sampleInstance } from '../../../../test/support/sample-observations.ts';
 import type { Pod } from './kinds.ts';
 import { observeLoad } from './observe-load.ts';
 

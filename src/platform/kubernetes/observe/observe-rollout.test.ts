@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../sample-observations.ts';
+import { sampleInstance } from '../../../../test/support/sample-observations.ts';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { Deployment, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';

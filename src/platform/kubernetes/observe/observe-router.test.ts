@@ -5,7 +5,7 @@ import { appFromData } from '../../../app/parse.ts';
 import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../sample-observations.ts';
+import { sampleInstance } from '../../../../test/support/sample-observations.ts';
 import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
 const ACTIVE = prepared(appFromData(FULL));

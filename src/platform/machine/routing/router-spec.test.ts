@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../../../app/parse.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
-import { sampleInstance } from '../../sample-observations.ts';
+import { sampleInstance } from '../../../../test/support/sample-observations.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
 
 const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];
