@@ -261,9 +261,7 @@ const aloneByTable = new WeakMap<ReplicatedTable, number>();
 
 /** Counts from the table, because an instance may not have reported since it received that table. */
 function slotsAlone(table: ReplicatedTable): number {
-  const count = aloneByTable.get(table) ?? countAlone(table);
-  aloneByTable.set(table, count);
-  return count;
+  return aloneByTable.getOrInsertComputed(table, () => countAlone(table));
 }
 
 function countAlone({ slots, seconds }: ReplicatedTable): number {

@@ -45,8 +45,7 @@ function shared(entry: Entry): Entry {
   if (own === undefined) return entry;
   const text = JSON.stringify(own);
   if (trees.size >= MOST_TREES) trees.clear();
-  const tree = trees.get(text) ?? own;
-  trees.set(text, tree);
+  const tree = trees.getOrInsert(text, own);
   return { ...entry, fieldsV1: { ...entry.fieldsV1, 'f:spec': tree } };
 }
 

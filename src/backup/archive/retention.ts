@@ -152,8 +152,7 @@ export async function isHeld({ store, seenHolds }: Archive, now: number): Promis
   for await (const name of store.list('hold')) names.add(name);
   let [isAnyValid, mayRemove] = [false, true];
   for (const name of names) {
-    const seenAt = seenHolds.get(name) ?? now;
-    seenHolds.set(name, seenAt);
+    const seenAt = seenHolds.getOrInsert(name, now);
     if (now - seenAt < HOLD.expiry && !name.endsWith(ENDED) && !names.has(name + ENDED)) isAnyValid = true;
     // The oldest comes first, so those after a locked one are locked too.
     else mayRemove &&= await unlessLocked(store.remove(name));

@@ -19,8 +19,7 @@ export function fileLines(settings: readonly Setting[], data: unknown): FileLine
   for (const [path, value] of settings) {
     const missing = path.findIndex((_, index) => valueAt(data, ...path.slice(0, index + 1)) === undefined);
     const under = path.slice(0, missing);
-    const group = groups.get(under.join('.')) ?? { under, map: {} };
-    groups.set(under.join('.'), group);
+    const group = groups.getOrInsertComputed(under.join('.'), () => ({ under, map: {} }));
     let map = group.map;
     for (const key of path.slice(under.length, -1)) map = (map[key] ??= {}) as Record<string, unknown>;
     map[path.at(-1) ?? ''] = value;

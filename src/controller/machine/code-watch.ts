@@ -28,8 +28,7 @@ export class CodeWatch {
     { latest, active, accepted }: Desired,
     loadedAt: Readonly<Record<string, number>>,
   ): NonNullable<Observation['lacksCode']> {
-    const answers = this.#answers.get(latest) ?? new Map<string, string | undefined>();
-    this.#answers.set(latest, answers);
+    const answers = this.#answers.getOrInsertComputed(latest, () => new Map<string, string | undefined>());
     const lacking = (version: ResolvedApp | undefined): Record<string, string> => {
       if (version === undefined || version === latest) return {};
       const entries = version.app.services.flatMap((service) => {

@@ -38,8 +38,7 @@ export function callsApi(
   api.post('/calls/:id', async (c) => {
     const id = c.req.param('id');
     const call = Buffer.from(await c.req.arrayBuffer());
-    const result = results.get(id) ?? run(call);
-    results.set(id, result);
+    const result = results.getOrInsertComputed(id, () => run(call));
     const waited = new AbortController();
     const late = sleep(PATIENCE, waited.signal);
     const found = await Promise.race([result, late]);

@@ -8,9 +8,7 @@ export class PerApp<Kept> {
   }
 
   of(app: string): Kept {
-    const known = this.#kept.get(app) ?? this.#make();
-    this.#kept.set(app, known);
-    return known;
+    return this.#kept.getOrInsertComputed(app, () => this.#make());
   }
 
   forget(app: string): void {

@@ -144,8 +144,7 @@ export class ReconcileCache {
     app: App,
     context: RenderContext,
   ): Pick<ClusterResolvedApp, 'objects' | 'templates' | 'structure'> {
-    const layers = this.#layers.get(app) ?? layersOf(app);
-    this.#layers.set(app, layers);
+    const layers = this.#layers.getOrInsertComputed(app, () => layersOf(app));
     // Serializing drops the functions, which are tracked separately.
     const values = JSON.stringify(context);
     const base = layers.foundation.in(context, values);

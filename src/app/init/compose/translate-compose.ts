@@ -178,9 +178,7 @@ function volumeNamer(): (source: string) => string {
     // The folder ./data is not the volume called data.
     const key = `${source.startsWith('.') ? './' : ''}${posix.normalize(source).replace(/\/$/, '')}`;
     const label = toLabel(posix.basename(key).slice(0, 20)) ?? 'data';
-    const name = names.get(key) ?? freeName(label, new Set(names.values()));
-    names.set(key, name);
-    return name;
+    return names.getOrInsertComputed(key, () => freeName(label, new Set(names.values())));
   };
 }
 

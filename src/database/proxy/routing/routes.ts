@@ -117,8 +117,7 @@ export class Routes {
       peers: [],
       timeout: 0,
     };
-    const route = this.#former.get(role) ?? newRoute(host, news);
-    this.#former.set(role, route);
+    const route = this.#former.getOrInsertComputed(role, () => newRoute(host, news));
     return route.retryAt <= this.#options.clock() ? route : undefined;
   }
 

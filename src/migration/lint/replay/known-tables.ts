@@ -20,10 +20,9 @@ export async function knownTables(connection: Connection, database: string): Pro
   );
   const tables = new Map<string, { columns: string[]; key: string[] }>();
   for (const { name, col, is_key: isKey } of rows as { name: string; col: string; is_key: number }[]) {
-    const table = tables.get(name) ?? { columns: [], key: [] };
+    const table = tables.getOrInsert(name, { columns: [], key: [] });
     table.columns.push(col);
     if (isKey === 1) table.key.push(col);
-    tables.set(name, table);
   }
   return [...tables].map(([name, { columns, key }]) => ({ name, columns, key }));
 }

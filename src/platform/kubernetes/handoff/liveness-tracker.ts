@@ -80,8 +80,7 @@ export class MemberLivenessTracker {
       const outcome = byIncarnation.get(incarnation);
       const isSeen = instances.some((instance) => isMember(instance, member));
       if (outcome !== 'missing') return outcome === 'there' && !isSeen;
-      const since = this.#missing.get(incarnation) ?? now;
-      this.#missing.set(incarnation, since);
+      const since = this.#missing.getOrInsert(incarnation, now);
       return now - since < MISSING_MS;
     });
   }
