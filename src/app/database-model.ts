@@ -4,7 +4,6 @@ import type { Placement, Resources, ValueSource } from './service-model.ts';
 
 export type Database = ManagedDatabase | ExternalDatabase;
 
-/** A database that Holdfast manages. */
 export interface ManagedDatabase {
   readonly topology: 'single' | 'replication' | 'galera';
   /** The number of servers, which is 1 with topology `single`. */

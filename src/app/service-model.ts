@@ -187,7 +187,6 @@ export interface Service {
   readonly stop: number;
 }
 
-/** The user that a container runs as. */
 export interface ContainerUser {
   readonly uid: number;
   readonly gid?: number;

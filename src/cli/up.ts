@@ -172,7 +172,6 @@ async function report(found: Status | undefined, { local, options, context }: Up
   return EXIT_FAILED;
 }
 
-/** Formats a plan. */
 function renderPlan(phases: readonly NamedPhasePlan[], paint: Paint): string {
   const lines = phases.flatMap((phase) => [
     paint('bold', phase.name),

@@ -25,7 +25,6 @@ const protocols = new Set(['mysql:', 'mariadb:']);
 
 const defaultPort = 3306;
 
-/** The connect timeout, in ms. */
 const connectTimeoutMs = 10_000;
 
 /** URLs treat these names as relative path segments, however they are encoded. */

@@ -29,7 +29,6 @@ function intervalMs(waitedMs: number): number {
   return waitedMs < 30_000 ? 250 : 1_000;
 }
 
-/** The timeout of one probe, in ms. */
 const probeTimeoutMs = 5_000;
 
 /** @throws OperationError that names what is still missing after `timeoutMs` */

@@ -59,7 +59,6 @@ interface Attempt {
   readonly type: ResourceType;
 }
 
-/** A write request. */
 interface Write<T> extends WriteOptions {
   readonly object: T;
   readonly method: string;
@@ -73,7 +72,6 @@ export class KubeClient {
   readonly #transport: Transport;
   /** The field manager name. */
   readonly manager: string;
-  /** The default namespace. */
   readonly namespace: string;
   /** The API server's URL, for messages. */
   readonly server: string;

@@ -1,8 +1,6 @@
 /** The outcome of one request, as its user saw it. */
 export interface RequestRecord {
-  /** The number of the user. */
   readonly user: number;
-  /** The name of the step. */
   readonly step: string;
   /** When it was scheduled, last sent, and answered or lost, in ms of `machineTime`. */
   readonly due: number;

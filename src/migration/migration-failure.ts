@@ -5,7 +5,6 @@ import { errorNumber } from '../database/server-error.ts';
 import { leadingWords } from './sql/allowed-statement.ts';
 import type { MigrationFile, Statement } from './files/migration-set.ts';
 
-/** The migration files are invalid. */
 export class InvalidMigrations extends UserError {
   /** One or more messages. Each starts with its file and line, if it has them. */
   readonly problems: readonly string[];

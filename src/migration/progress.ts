@@ -4,7 +4,6 @@ import { describeBackfill, type BackfillStatus } from './backfill/chunk-progress
 import type { LeaseHolder } from './locks/lease.ts';
 import type { LockHolder } from './locks/server-lock.ts';
 
-/** The location of a statement. */
 interface StatementLocation {
   readonly version: string;
   readonly file: string;

@@ -31,7 +31,6 @@ export type WaitVerdict =
   /** The files do not match what was applied, which waiting will not change. */
   | { readonly kind: 'refused'; readonly problem: string };
 
-/** The timeout of one poll, in ms. */
 const pollTimeoutMs = 20_000;
 
 /** Decides what a status means for a waiter. A database that is ahead of the set is fine. Pure. */

@@ -148,7 +148,6 @@ function isEncoded(value: unknown): value is EncodedMembers {
   );
 }
 
-/** Returns the error for an invalid table. */
 export function invalidTable(what: string, cause?: unknown): OperationError {
   return new OperationError(`This is not a table: ${what}`, { cause });
 }

@@ -48,7 +48,6 @@ export interface TableChange {
   readonly former?: PackedMoves;
 }
 
-/** One move of one slot. */
 export interface SlotMove extends Pick<TableChange, 'epoch' | 'firstEpoch' | 'at' | 'reason'> {
   readonly from: string | null;
   readonly to: string | null;

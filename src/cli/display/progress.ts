@@ -42,7 +42,6 @@ export class Progress {
     this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
   }
 
-  /** Shows the current status. */
   show(status: AppStatus | undefined): void {
     if (status === undefined) return;
     const parts = this.#partsOf(status);

@@ -13,7 +13,6 @@ import type { DrainSettings } from '../../platform/kubernetes/objects/drain-sett
 /** These duplicate `PORTS.state` and `TOKEN_HEADER`, because importing them would load more modules. */
 const STATE_PORT = 8081;
 const TOKEN_HEADER = 'x-holdfast-token';
-/** The request timeout, in ms. */
 const REQUEST_TIMEOUT_MS = 3_000;
 
 /** Each router's response, by address. Undefined means that there was none for any reason, and the caller retries. */

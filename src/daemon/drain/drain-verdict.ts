@@ -15,7 +15,6 @@ export type RouterDrainStates = ReadonlyMap<string, RouterDrainState | undefined
 /** After this many consecutive polls without any router, the application is assumed to be deleted. */
 export const POLLS_WITHOUT_ROUTERS = 3;
 
-/** The result of one poll. */
 export interface DrainPoll {
   readonly routers: RouterDrainStates;
   /** The number of slots that the instance still owns or backs up, or undefined if it does not respond. */

@@ -35,7 +35,6 @@ export interface TrackedView extends RouterView {
 export interface Endpoint {
   /** The pod's name, which is the instance id. */
   readonly name: string;
-  /** The pod's UID. */
   readonly uid: string;
   readonly host: string;
   readonly port: number;

@@ -16,7 +16,6 @@ export interface PeerWaitOptions {
   /** The router's own name. */
   readonly self: string;
   readonly token: () => Promise<string>;
-  /** Returns the current peers. */
   readonly peers: () => readonly RouterPeer[];
   /** How long to wait for the peers before starting without them, in ms. */
   readonly within: number;

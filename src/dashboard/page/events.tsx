@@ -28,7 +28,6 @@ function Sign({ kind }: Pick<TimelineEvent, 'kind'>): VNode {
   );
 }
 
-/** Lists the last `count` events. */
 export function EventList({ traffic, count }: { traffic: Traffic; count: number }): VNode {
   const events = traffic.events.slice(-count);
   if (traffic.lacksEvents === true) return <p class="dim inset">{traffic.notes.join(' ')}</p>;

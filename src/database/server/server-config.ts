@@ -19,7 +19,6 @@ import { optionLines } from '../settings/setting-syntax.ts';
 import { FENCE } from '../site/fence.ts';
 import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 
-/** The paths of one server's files. */
 export interface ServerPaths {
   /** The data directory, created by `initialiseDataFolder`. */
   readonly data: string;

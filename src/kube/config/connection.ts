@@ -27,7 +27,6 @@ export interface KubeConnection {
   readonly insecure?: boolean;
   /** The URL of the proxy to connect through. */
   readonly proxy?: string;
-  /** The default namespace. */
   readonly namespace: string;
   /** `fresh` bypasses any cache, because the previous credentials were rejected with 401. */
   readonly credentials: (fresh?: boolean) => Promise<Credentials>;

@@ -11,7 +11,6 @@ import { LEASE_TIMES, type KnownNodes, type LeaseTimes } from './lease.ts';
 
 export interface LeaderOptions {
   readonly namespace: string;
-  /** The name of the Lease. */
   readonly name: string;
   /** It must be unique for every process, including a restarted one. */
   readonly identity: string;

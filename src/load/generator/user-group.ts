@@ -37,7 +37,6 @@ const MOST_FAILURES = 5;
 /** This many distinct problems are reported. */
 const MOST_PROBLEMS = 5;
 
-/** The result for one user. */
 interface UserResult {
   readonly problems: readonly string[];
   /** The failure is likely to affect the other users too. */

@@ -8,7 +8,6 @@ import type { StageResult } from '../load.ts';
 import type { StagePlan } from '../messages.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 
-/** The settings that the load pod starts with. */
 export interface LoadPodSettings {
   readonly scenario: Scenario;
   /** The scenario was guessed from the routes, so steps that do not work are dropped. */

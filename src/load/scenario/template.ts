@@ -66,7 +66,6 @@ export const inPath: Escape = encodeURIComponent;
 /** A header value must stay on one line. */
 export const inHeader: Escape = (value) => value.replaceAll(/[\r\n\0]/g, ' ');
 
-/** Returns the escaping for a body of this content type. */
 export function inBody(contentType: string): Escape {
   if (/[/+]json\b/i.test(contentType)) return (value) => JSON.stringify(value).slice(1, -1);
   return contentType.includes('x-www-form-urlencoded') ? encodeURIComponent : (value) => value;

@@ -19,7 +19,6 @@ import { tokenAt } from '../../database/sql/lexer.ts';
 import { chunkVariables, type Allowance, type Backfill, type MigrationPhase } from './migration-set.ts';
 import type { SplitDirective, SplitProblem, SplitStatement } from '../sql/statements.ts';
 
-/** The directives of one statement. */
 export interface StatementDirectives {
   readonly repeatable: boolean;
   readonly allowances: readonly Allowance[];

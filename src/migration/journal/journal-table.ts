@@ -16,7 +16,6 @@ export interface JournalLocation {
   readonly table: string;
 }
 
-/** Returns the journal location for `database`. */
 export function journalLocation(connection: Connection, database: string): JournalLocation {
   return { connection, table: `${quotedName(database)}.${quotedName(journalTable)}` };
 }

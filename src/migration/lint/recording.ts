@@ -117,7 +117,6 @@ export function mergedRecordings(one: StatementRecording, other: StatementRecord
 
 const mostShown = 100;
 
-/** Returns the statement's display name. */
 export function nameOf({ name, statement }: RecordedStatement): string {
   if (name !== undefined) return name;
   const line = statement.replaceAll(/\s+/g, ' ').trim();

@@ -17,7 +17,6 @@ interface Named {
 /** The objects by kind and name. Tables and views share one kind, since either can replace the other. */
 export type SchemaNames = ReadonlyMap<string, Named>;
 
-/** A name that has been removed. */
 export interface RemovedName {
   readonly kind: string;
   /** The name of the table, view, sequence or routine. */

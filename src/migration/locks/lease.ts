@@ -56,7 +56,6 @@ export class MigrationLeaseLost extends OperationError {
   }
 }
 
-/** Identifies the lease's holder. */
 export interface LeaseHolder {
   /** The host or pod name, and the process id. */
   readonly name: string;

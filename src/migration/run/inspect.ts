@@ -21,7 +21,6 @@ import { changesElsewhere, definesElsewhere, type TableElsewhere } from '../sql/
 import type { LiveSchema } from './recovery.ts';
 import { INITIAL_DATA, readForeignObjects } from '../adopt/foreign-objects.ts';
 
-/** A database with its journal. */
 export interface JournaledDatabase {
   readonly connection: Connection;
   readonly database: string;

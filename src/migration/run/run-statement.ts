@@ -33,7 +33,6 @@ import {
 } from './statement-error.ts';
 import { tagged } from './statement-tag.ts';
 
-/** The context of a migration run. */
 export interface MigrationContext {
   /** The connection that runs the statements. */
   readonly connection: Connection;

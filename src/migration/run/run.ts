@@ -92,7 +92,6 @@ export async function runMigrations(options: RunOptions): Promise<MigrationRepor
   };
 }
 
-/** Extracts the lock options from the run options. */
 export function lockOptions(options: Omit<RunOptions, 'set'>): MigrationLockOptions {
   const { url, signal, progress, lockWaitMs = defaultLockWaitMs, leaseLifeMs } = options;
   return { url, signal, progress, waitMs: lockWaitMs, ...(leaseLifeMs === undefined ? {} : { leaseLifeMs }) };

@@ -61,7 +61,6 @@ export interface HandoffPlatform {
  */
 export type StoreTable = (table: PreEncodedTable) => Promise<void>;
 
-/** A handoff in progress. */
 interface ActiveHandoff {
   /** The run id of the source instance. */
   readonly from: string;

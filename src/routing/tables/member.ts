@@ -10,7 +10,6 @@ export const MAX_WEIGHT = 100;
 
 /** An instance that may own slots. */
 export interface WeightedMember {
-  /** The instance id. */
   readonly id: string;
   /** An integer from 1 to 100. A member's share of the slots is its weight divided by the sum of all weights. */
   readonly weight: number;

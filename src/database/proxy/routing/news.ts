@@ -25,7 +25,6 @@ export interface Offer {
   /** As one of several writers, and as a replica. */
   readonly coWriter: Access;
   readonly replica: Access;
-  /** The lease's epoch. */
   readonly epoch: number;
 }
 

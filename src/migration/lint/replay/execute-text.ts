@@ -11,7 +11,6 @@ export function executeText(statement: string, parameters: readonly Parameter[])
   return `EXECUTE IMMEDIATE ${textLiteral(statement)}${using}`;
 }
 
-/** Returns the SQL literal for a typed value. */
 export function literal({ type, value }: Parameter): string {
   if (value === null) return 'NULL';
   switch (type) {

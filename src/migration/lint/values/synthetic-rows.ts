@@ -10,7 +10,6 @@ import { refusalNumber } from '../../../database/server-error.ts';
 import { journalTable, leaseTable } from '../../own-tables.ts';
 import { membersOf } from '../../record/schema-words.ts';
 
-/** A writable column. */
 export interface FillColumn {
   readonly name: string;
   /** The server's type name, such as `varchar`. */

@@ -10,7 +10,6 @@ import type { ContainerStatus, Pod } from '../observe/kinds.ts';
 
 /** Where and when a run id last responded. */
 export interface RunSighting {
-  /** The pod's UID. */
   readonly uid: string;
   /** The container's restart count at that time. The count from the API server may lag behind. */
   readonly restarts: number;

@@ -301,7 +301,6 @@ export function secretsOf(app: App, service: Service): SecretKey[] {
 interface VariableLocation {
   readonly app: App;
   readonly service: string;
-  /** The variable's name. */
   readonly name: string;
 }
 

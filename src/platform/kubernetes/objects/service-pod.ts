@@ -108,7 +108,6 @@ function containerPorts(service: Service, usesHandoff: boolean): ContainerPort[]
 }
 
 export interface PodCommand {
-  /** The container's name. */
   readonly name: string;
   /** A shell command, or the container's `command` exactly as it is to be written. */
   readonly command: string | readonly string[];

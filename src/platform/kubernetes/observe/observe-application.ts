@@ -80,7 +80,6 @@ import { sideBySide, sideOf } from '../../../release/serving.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
-  /** The App's UID. */
   readonly uid: string;
   readonly desired: ClusterResolvedApp;
   readonly active: ClusterResolvedApp;

@@ -22,7 +22,6 @@ import { refreshAnnotations, settingsChange } from './observe-settings.ts';
 
 export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;
-  /** The App's UID. */
   readonly uid: string;
   readonly desired: ClusterResolvedApp;
   readonly active: ClusterResolvedApp;

@@ -10,7 +10,6 @@ import type { ProcessSetting } from './probe.ts';
 import { withTemplates } from './service-environment.ts';
 import { workingFolder } from './working-folder.ts';
 
-/** A service of the active application. */
 export interface ActiveService {
   readonly service: Service;
   /** The variables that all its instances share. */

@@ -54,7 +54,6 @@ export class MachineInstances {
   readonly #onChange: () => void;
   readonly #watches = new Map<string, { mark: string; watch: HealthWatch | WorkerWatch }>();
 
-  /** The active services, by name. */
   #services: ReadonlyMap<string, ActiveService> = new Map();
 
   constructor(table: ProcessTable, place: InstancePlace, onChange: () => void) {

@@ -12,7 +12,6 @@ export async function openLog(path: string): Promise<FileHandle> {
   return open(path, 'a', 0o600);
 }
 
-/** Returns the path of a log's rotated file. */
 export function rotatedLog(path: string): string {
   return `${path}.1`;
 }

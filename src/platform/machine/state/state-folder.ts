@@ -103,7 +103,6 @@ export function scopeOf({ root }: StateFolder): string {
   return shortDigest(root);
 }
 
-/** Returns the path of the controller's control socket. */
 export function controlSocket(state: StateFolder): string {
   return join(state.sockets, 'control.sock');
 }

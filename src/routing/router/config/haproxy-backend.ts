@@ -50,7 +50,6 @@ const DIGEST = 'xxh64,hex';
 const DIGEST_CHARACTERS = 16;
 const STICK_TABLE_SIZE = '200k';
 
-/** Returns a user's stick-table key. */
 export function stickTableKey(user: string): string {
   const digest = xxh64(Buffer.from(user, 'utf8'), 0n);
   return digest.toString(16).toUpperCase().padStart(DIGEST_CHARACTERS, '0');

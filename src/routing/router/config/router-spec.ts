@@ -160,7 +160,6 @@ interface Service {
   readonly stateful?: { readonly pins?: boolean | undefined } | undefined;
 }
 
-/** Returns whether this service has sticky sessions. */
 export function isSticky({ stateful }: Service): boolean {
   return stateful !== undefined && stateful.pins !== false;
 }
@@ -170,7 +169,6 @@ export function isBalanced(backend: Service & Pick<BackendSpec, 'split'>, server
   return !isSticky(backend) && (backend.split?.balanced.includes(server) ?? true);
 }
 
-/** Returns whether any service has sticky sessions. */
 export function hasStickySessions({ backends }: { readonly backends: readonly Service[] }): boolean {
   return backends.some(isSticky);
 }

@@ -152,7 +152,6 @@ export function isPeerSyncDone(reply: string): boolean {
   return flags === undefined || (Number(flags) & LEARNED_BITS) === LEARNED_BITS;
 }
 
-/** A peer in the active configuration. */
 export interface ConfiguredPeer {
   readonly name: string;
   /** The host and port as HAProxy prints them. */
