@@ -80,7 +80,11 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
       servers.length > 1 ? `${server}/${connection}` : String(connection);
     const blocked = new Map<number, string[]>();
     for (const { connection, waitsFor } of found)
-      for (const holder of waitsFor?.holders ?? []) blocked.getOrInsert(holder, []).push(idOf(connection));
+      for (const holder of waitsFor?.holders ?? []) {
+        const waiters = blocked.get(holder) ?? [];
+        waiters.push(idOf(connection));
+        blocked.set(holder, waiters);
+      }
     return found.map(({ host, waitsFor, ...one }): TopConnection => ({
       id: idOf(one.connection),
       server,
