@@ -10,11 +10,11 @@ type Cost = Readonly<Record<'cpu' | 'wall', number>>;
 export class Growth {
   readonly #costs = new Map<string, Cost[]>();
   readonly #cpuSeconds: () => number;
-  readonly progress: (text: string) => void;
+  readonly #progress: (text: string) => void;
 
   constructor(cpuSeconds: () => number, progress: (text: string) => void) {
     this.#cpuSeconds = cpuSeconds;
-    this.progress = progress;
+    this.#progress = progress;
   }
 
   /** The first call with a name is the usual size. Work that fails has an infinite cost, so that the other figures are still taken. */
@@ -27,12 +27,12 @@ export class Growth {
         costs.push({ wall: (performance.now() - began) / 1_000, cpu: this.#cpuSeconds() - before });
       }
     } catch (error) {
-      this.progress(`${name} has failed: ${messageOf(error).slice(0, 500)}`);
+      this.#progress(`${name} has failed: ${messageOf(error).slice(0, 500)}`);
       costs.splice(0, costs.length, { cpu: Infinity, wall: Infinity });
     }
     const cost = { cpu: median(costs.map(({ cpu }) => cpu)), wall: median(costs.map(({ wall }) => wall)) };
     this.#costs.getOrInsert(name, []).push(cost);
-    this.progress(`${name}: ${format(cost.wall)} s, ${format(cost.cpu)} s of CPU`);
+    this.#progress(`${name}: ${format(cost.wall)} s, ${format(cost.cpu)} s of CPU`);
   }
 
   /** The goal is a cost that grows no faster than the size. */

@@ -129,37 +129,6 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
     await shop.untilHealthy();
   },
 
-  /** One open transaction holds everybody up: behind a request for the whole table, and then directly on a row. */
-  async locks(shop, { connections: to }) {
-    await shop.ask('open', { to });
-    for (const [lock, first, others] of [
-      ['table', 'LOCK TABLES orders WRITE', 'SELECT note FROM orders WHERE id = #'],
-      ['row', 'UPDATE orders SET note = 1 WHERE id = 1', 'UPDATE orders SET note = # WHERE id = 1'],
-    ] as const) {
-      await shop.sql('BEGIN', 0, 1);
-      await shop.sql("UPDATE orders SET note = 'held' WHERE id = 1", 0, 1);
-      await shop.ask('start', { sql: first, from: 1, to: 2 });
-      await delay(200);
-      await shop.ask('start', { sql: others, from: 2, to });
-      await delay(1_000);
-      let blocker = '';
-      const top = async (): Promise<void> => {
-        const { connections } = JSON.parse(await shop.must('database', 'top', '--json')) as Top;
-        if (connections.length < to || connections[0]?.state !== 'idle in a transaction')
-          throw new Error(`${connections.length} are listed, and first ${JSON.stringify(connections[0])}`);
-        blocker = connections[0].id;
-      };
-      await shop.growth.measure(`top.${lock}-lock`, top, RUNS);
-      if (shop.isMachine)
-        await shop.client(`processlist.${lock}-lock`, await shop.urlOf('web'), 'SHOW FULL PROCESSLIST');
-      await shop.time(`kill.${lock}-lock`, ['database', 'kill', blocker]);
-      await shop.ask('start', { sql: 'ROLLBACK', to: 1 });
-      await shop.ask('start', { sql: 'UNLOCK TABLES', from: 1, to: 2 });
-      const errors = new Set(await shop.ask('errors'));
-      if (errors.size > 0) shop.growth.progress(`the service has got: ${[...errors].join('; ')}`);
-    }
-  },
-
   async queries(shop, { statements }) {
     const atOnce = 2 * USUAL.statements;
     await shop.ask('open', { to: USUAL.connections });
@@ -214,6 +183,37 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
       '--no-maintenance',
     ]);
     await shop.untilHealthy();
+  },
+
+  /** One open transaction holds everybody up: behind a request for the whole table, and then directly on a row. */
+  async locks(shop, { connections: to }) {
+    await shop.ask('open', { to });
+    for (const [lock, first, others] of [
+      ['table', 'LOCK TABLES orders WRITE', 'SELECT note FROM orders WHERE id = #'],
+      ['row', 'UPDATE orders SET note = 1 WHERE id = 1', 'UPDATE orders SET note = # WHERE id = 1'],
+    ] as const) {
+      await shop.sql('BEGIN', 0, 1);
+      await shop.sql("UPDATE orders SET note = 'held' WHERE id = 1", 0, 1);
+      await shop.ask('start', { sql: first, from: 1, to: 2 });
+      await delay(200);
+      await shop.ask('start', { sql: others, from: 2, to });
+      await delay(1_000);
+      let blocker = '';
+      const top = async (): Promise<void> => {
+        const { connections } = JSON.parse(await shop.must('database', 'top', '--json')) as Top;
+        if (connections.length < to || connections[0]?.state !== 'idle in a transaction')
+          throw new Error(`${connections.length} are listed, and first ${JSON.stringify(connections[0])}`);
+        blocker = connections[0].id;
+      };
+      await shop.growth.measure(`top.${lock}-lock`, top, RUNS);
+      if (shop.isMachine)
+        await shop.client(`processlist.${lock}-lock`, await shop.urlOf('web'), 'SHOW FULL PROCESSLIST');
+      await shop.time(`kill.${lock}-lock`, ['database', 'kill', blocker]);
+      await shop.ask('start', { sql: 'ROLLBACK', to: 1 });
+      await shop.ask('start', { sql: 'UNLOCK TABLES', from: 1, to: 2 });
+      // MariaDB can take minutes to work off a thousand requests for one row, so they come last and are not awaited.
+      if (lock === 'table' || to === USUAL.connections) await shop.ask('errors');
+    }
   },
 };
 
