@@ -17,7 +17,7 @@ export class Growth {
     this.#progress = progress;
   }
 
-  /** The first call with a name is the usual size. Work that fails has an infinite cost, so that the other figures are still taken. */
+  /** The first call with a name is the usual size. Work that fails misses its goal, and the other figures are still taken. */
   async measure(name: string, work: () => Promise<unknown>, runs = 1): Promise<void> {
     const costs: Cost[] = [];
     try {
@@ -28,7 +28,7 @@ export class Growth {
       }
     } catch (error) {
       this.#progress(`${name} has failed: ${messageOf(error).slice(0, 500)}`);
-      costs.splice(0, costs.length, { cpu: Infinity, wall: Infinity });
+      costs.splice(0, costs.length, { cpu: Number.NaN, wall: Number.NaN });
     }
     const cost = { cpu: median(costs.map(({ cpu }) => cpu)), wall: median(costs.map(({ wall }) => wall)) };
     this.#costs.getOrInsert(name, []).push(cost);

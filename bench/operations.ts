@@ -330,7 +330,8 @@ class Shop {
     const isHealthy = async (): Promise<boolean> => {
       const { database } = JSON.parse((await this.run('status', '--json').result).stdout) as Status;
       const isReady = database.members?.filter(({ state }) => state === 'ready').length === SERVERS;
-      return isReady && (await this.run('database', 'status').result).code === 0;
+      const isEqual = database.comparison?.state === 'equal';
+      return isReady && isEqual && (await this.run('database', 'status').result).code === 0;
     };
     if (!(await pollUntil(isHealthy, { interval: 500, timeout: COMMAND_TIMEOUT / 2 })))
       throw new Error('the database does not become redundant');
