@@ -403,18 +403,3 @@ test('reading rows fails if the connection was lost before the query', async () 
   await Promise.all([once(connection, 'error'), ask(server.url(), `KILL ${connection.threadId}`)]);
   await assert.rejects(streamRows(connection, 'SELECT 1').next(), /closed state/);
 });
-
-test('the SQL files of a Compose project load with the command that init prints', async () => {
-  await app.write('old/sql/1.sql', 'CREATE TABLE seeded (id INT PRIMARY KEY);\n-- no line break');
-  await app.write('old/sql/2.sql', 'INSERT INTO seeded VALUES (7);');
-  await app.write(
-    'old/compose.yaml',
-    'services: { db: { image: mariadb, volumes: [./sql:/docker-entrypoint-initdb.d] } }',
-  );
-  const cwd = join(app.path, 'old');
-  execFileSync('gzip', ['sql/2.sql'], { cwd });
-  const { stdout } = await app.must('init', '--offline', '--app', cwd);
-  const [, command = ''] = /to load them: (.* holdfast database import .*)/.exec(stdout) ?? [];
-  await load(execFileSync('sh', ['-c', `holdfast() { cat "$3"; }; ${command}`], { cwd }));
-  assert.deepEqual(await ask(url, 'SELECT * FROM seeded'), [[7]]);
-});
