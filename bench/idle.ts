@@ -4,13 +4,12 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readlinkSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../src/base/defined.ts';
 import type { Bench } from './bench.ts';
 import { Example } from './example.ts';
 import type { Measurement } from './measurement.ts';
-import { commandLine, cpuSeconds, findProcesses, proportionalMegabytes } from './process-cost.ts';
+import { belongsTo, commandLine, cpuSeconds, findProcesses, proportionalMegabytes } from './process-cost.ts';
 
 /** The wait before measuring excludes the startup work. */
 const SETTLE_SECONDS = Number(process.env['IDLE_SETTLE'] ?? 60);
@@ -100,15 +99,6 @@ function figures(
 function total(costs: readonly Cost[]): Cost {
   const sum = (field: keyof Cost): number => costs.reduce((all, cost) => all + cost[field], 0);
   return { memory: sum('memory'), cpu: sum('cpu') };
-}
-
-function belongsTo(pid: number, folder: string): boolean {
-  try {
-    return commandLine(pid).join(' ').includes(folder) || readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
-  } catch {
-    // The process has exited, or belongs to another user.
-    return false;
-  }
 }
 
 /** The memory is the highest of one sample per second, because a heap grows and shrinks. */

@@ -1,5 +1,5 @@
 /** Reads a process's resource use from `stat` and `smaps_rollup` in proc(5). */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** USER_HZ, which is 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
@@ -64,6 +64,15 @@ export function findProcesses(...args: readonly string[]): number[] {
       const own = commandLine(pid);
       return args.every((arg) => own.includes(arg));
     });
+}
+
+export function belongsTo(pid: number, folder: string): boolean {
+  try {
+    return commandLine(pid).join(' ').includes(folder) || readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
+  } catch {
+    // The process has exited, or belongs to another user.
+    return false;
+  }
 }
 
 export function commandLine(pid: number): string[] {

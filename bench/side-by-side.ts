@@ -8,7 +8,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { pollUntil } from '../src/base/poll.ts';
 import { requireProgram } from '../src/base/programs.ts';
 import type { Example } from './example.ts';
-import { commandLine } from './process-cost.ts';
+import { belongsTo, commandLine, findProcesses } from './process-cost.ts';
 
 interface Command {
   readonly args: readonly string[];
@@ -28,9 +28,11 @@ export interface Script {
 export async function scriptOf(example: Example): Promise<Script> {
   const { services, database, router, ledger } = await example.status();
   const instances = services.flatMap((service) => service.instances);
+  const sqlProxies = findProcesses('sql-proxy').filter((pid) => belongsTo(pid, example.folder));
   return {
     commands: [
       ...[database, ledger, ...instances].map((part) => commandOf(part?.pid ?? 0)),
+      ...sqlProxies.map(commandOf),
       // HAProxy's master has replaced its own arguments and environment.
       {
         args: [requireProgram('haproxy', process.env['PATH'] ?? ''), '-f', 'haproxy.cfg'],
