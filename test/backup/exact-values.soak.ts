@@ -124,7 +124,8 @@ test("the archive has the primary's values when up returns, and those of the nex
   await start(app);
   await untilRedundant(app);
   await order(app, 1);
-  await app.write('migrations/V2__token.sql', `${ADD_TOKEN};\n`);
+  const allowed = '-- holdfast: allow server-dependent to exercise base backups';
+  await app.write('migrations/V2__token.sql', `${allowed}\n${ADD_TOKEN};\n`);
   await must(app, 'up', '--detach');
   await untilExact(app);
   await must(app, 'restore', '--to', 'latest', '--table', 'orders', '--as', 'first');

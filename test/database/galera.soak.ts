@@ -94,6 +94,11 @@ const replacedWhileFrozen =
         `question ${asked}`,
       );
     await database.reachLease([id], true);
+    // Stepping down can cost it its server, which together with the next fault would cost the quorum.
+    await until(
+      () => `it has stepped down\n${database.logs()}`,
+      async () => (await database.stateOf(id))?.role === 'replica',
+    );
   };
 
 test('a writer is replaced', (t) =>

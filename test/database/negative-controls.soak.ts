@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
@@ -35,12 +35,16 @@ const killServer: Fault = async (database, { primary }) =>
 /** The standby applies nothing for a while, then the primary dies. */
 const killWhileBehind: Fault = async (database, lease) => {
   const url = database.url(lease.standby?.id ?? '', 'holdfast-migrator');
-  const standby = await createConnection(connectionOptions(url));
-  standby.on('error', () => undefined);
-  await standby.query('LOCK TABLES written READ');
+  let standby: Connection | undefined;
   await until(
     () => `the standby is behind: ${database.logs()}`,
     async () => {
+      // A member that has only just become the standby ends the connections that block it.
+      if (standby === undefined) {
+        standby = await createConnection(connectionOptions(url));
+        standby.on('error', () => (standby = undefined));
+        await standby.query('LOCK TABLES written READ');
+      }
       const { received, gtid } = (await database.stateOf(lease.standby?.id ?? '')) ?? {};
       return sequenceOf(received) - sequenceOf(gtid) > BEHIND;
     },
@@ -52,7 +56,7 @@ const killWhileBehind: Fault = async (database, lease) => {
     () => `the standby is about to take over: ${database.logs()}`,
     () => said() > before,
   );
-  standby.destroy();
+  standby?.destroy();
 };
 
 /** The server keeps writing meanwhile, so only the broken standby takes over. On a busy machine it needs longer for that. */

@@ -159,6 +159,7 @@ export const EVENTS = {
     await owner.use();
     await owner.exits(2, 'holdfast database import ../dump.sql.zst');
     await owner.exits(0, 'holdfast database import ../dump.sql.zst --replace');
+    instancesAreReplaced(owner);
     if (hasFiles) await owner.exits(0, 'holdfast volume import receipts ../receipts --replace');
     Object.assign(owner.model.data, { rows, entries }, hasFiles && { files });
     if (owner.application.ledger) await owner.advised('holdfast ledger new-origin');

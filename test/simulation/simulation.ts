@@ -191,17 +191,24 @@ export class Simulation {
   }
 
   async #rest(): Promise<void> {
+    let lookedAt = this.api.now;
     for (let quiet = 0, ticks = 0; quiet < QUIET; ticks += 1) {
       assert.ok(ticks < FOREVER, `it comes to rest; last: ${this.#lastChanges()}`);
       const before = this.api.history.length;
       for (const controller of this.controllers)
-        if (ticks === 0 || controller.hasNews) await this.#round(controller);
+        if (ticks === 0 || controller.hasNews) {
+          await this.#round(controller);
+          lookedAt = this.api.now;
+        }
       this.tick();
       quiet = this.api.history.length === before ? quiet + 1 : 0;
     }
-    const before = this.writes;
+    const [before, { now }] = [this.writes, this.api];
+    // A deadline that has passed during the quiet ticks would be a good reason to write.
+    this.api.now = lookedAt;
     for (const controller of this.controllers) await this.#round(controller);
     assert.equal(this.writes, before, 'at rest nobody writes');
+    this.api.now = now;
   }
 
   async #round(controller: SimulatedController): Promise<void> {
