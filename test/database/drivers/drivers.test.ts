@@ -1,6 +1,6 @@
 /**
  * Unmodified drivers write through a service's `DATABASE_URL` while the database changes. `npm test` has mysql2 and a few changes, and
- * the soak has eight drivers at once, with 50 planned changes and 50 kills on each topology.
+ * the soak has eight drivers at once on each topology, at night with 50 planned changes and 50 kills.
  */
 import assert from 'node:assert/strict';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
@@ -17,8 +17,8 @@ import { killPrimary } from './kill-primary.ts';
 import { allDrivers, MYSQL2, RunningDriver, WORK_TABLE, WORKERS } from './drivers.ts';
 
 /** The variables allow a shorter run, and one whose load fits the machine. */
-const CHANGES = Number(process.env['DRIVER_CHANGES'] ?? inSoak(50, 2));
-const KILLS = Number(process.env['DRIVER_KILLS'] ?? inSoak(50, 1));
+const CHANGES = Number(process.env['HOLDFAST_DRIVER_CHANGES'] ?? inSoak(50, 2));
+const KILLS = Number(process.env['HOLDFAST_DRIVER_KILLS'] ?? inSoak(50, 1));
 const TOPOLOGIES = process.env['DRIVER_TOPOLOGIES']?.split(',') ?? [
   'single',
   'replication',

@@ -12,6 +12,8 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
   CUTS: [4, 8],
   DATA_MEGABYTES: [4, 50],
   DATABASE_FAULTS: [3, 6],
+  DRIVER_CHANGES: [3, 50],
+  DRIVER_KILLS: [2, 50],
   GALERA_ENDS: [1, 2],
   GALERA_KILLS: [4, 12],
   GALERA_ROUNDS: [3, 10],
