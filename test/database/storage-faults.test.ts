@@ -13,7 +13,7 @@ import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
 import { ALL, blocked, rolesOf, standbyIsDonor } from './roles.ts';
-import { underWrites } from './under-writes.ts';
+import { PARALLEL, underWrites } from './under-writes.ts';
 import { until } from './command.ts';
 import { redundant, spoilLease, spoilVolume, takeSnapshot, whileDown } from './volumes.ts';
 
@@ -114,7 +114,7 @@ soak(
       const [rows] = await clone.query('SELECT id FROM written WHERE id < 0 ORDER BY id');
       clone.destroy();
       assert.deepEqual(rows, [{ id: -9 }, { id: -2 }]);
-    }),
+    }, PARALLEL),
 );
 
 soak('with two lost volumes the members stop until the third is named', () =>

@@ -71,3 +71,6 @@ export function keepsWritesThrough(
       });
   }, differences);
 }
+
+/** A small machine would otherwise apply with one thread. */
+export const PARALLEL = { env: { HOLDFAST_DATABASE_SETTINGS: '{"slave_parallel_threads":"8"}' } };

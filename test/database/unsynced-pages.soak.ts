@@ -17,15 +17,13 @@ import { assertKept, contradictions, rowsAt } from './kept-writes.ts';
 import type { Differences } from './placed.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { ALL } from './roles.ts';
-import { underWrites } from './under-writes.ts';
+import { PARALLEL, underWrites } from './under-writes.ts';
 import { redundant } from './volumes.ts';
 import type { Writers } from './writers.ts';
 
 const CUTS = Math.ceil(Number(process.env['HOLDFAST_POWER_CUTS'] ?? 10) * 0.4);
 const MEGABYTES = 1_500;
 const CLONED = /needs a re-clone/;
-/** A small machine would otherwise apply with one thread. */
-const PARALLEL = { env: { HOLDFAST_DATABASE_SETTINGS: '{"slave_parallel_threads":"8"}' } };
 const skip = (await OwnDisk.obstacle()) ?? false;
 
 interface Scene {
