@@ -98,6 +98,8 @@ soak(
       'topology: galera',
       'topology: galera, writers: all',
       'topology: single',
+      'topology: replication',
+      'topology: single',
     ])
       await change(database);
     over.abort();

@@ -223,9 +223,13 @@ export class MachineMembers {
 
   /**
    * Switches over to the first server and then stops all members, so that it can continue as a single server.
+   * @param whileDrained keeps the sessions away, because the primary cannot commit once the others have stopped
    * @throws OperationError when another server has the latest data
    */
-  async leaveToFirst(hurry: AbortSignal): Promise<void> {
+  async leaveToFirst(
+    hurry: AbortSignal,
+    whileDrained: (work: () => Promise<void>) => Promise<void>,
+  ): Promise<void> {
     if (!this.isRunning) return;
     const store = new FileLeaseStore(leaseFolder(this.#deps.state));
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
@@ -238,7 +242,7 @@ export class MachineMembers {
         await store.change(lease, { wanted: DATABASE });
       await sleep(POLL);
     }
-    if (isFirstPrimary(await store.read())) await this.stop(hurry);
+    if (isFirstPrimary(await store.read())) await whileDrained(() => this.stop(hurry));
     const lease = await store.read();
     if (this.isRunning || lease.primary !== DATABASE) throw notYetSingle(lease);
   }
