@@ -44,6 +44,8 @@ const PRIMARY_TIMING = {
   catchUpFirst: 5_000,
   /** The interval between attempts to replace a standby that differs. */
   replace: 5_000,
+  /** How long the first standby waits for the other members to finish their clones. */
+  joining: 10_000,
 } as const;
 const POLL = 5;
 /** A replica that is more than this many transactions behind must catch up before it can become the standby. */
@@ -79,6 +81,8 @@ export class PrimaryRole {
   #replacedAt = -Infinity;
   /** The accounts of all replicas but one are locked. */
   #hasLockedOut = false;
+  /** The position of the first replica that could have become the standby of a primary that is alone, and when that was. */
+  #firstCandidate: { readonly sequence: number; readonly at: number } | undefined;
 
   constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
     this.#deps = deps;
@@ -101,6 +105,7 @@ export class PrimaryRole {
     this.#gate.reset();
     this.isClosed = false;
     this.#expectedSince = undefined;
+    this.#firstCandidate = undefined;
   }
 
   async reconcile(lease: DatabaseLease, running: RunningServer): Promise<void> {
@@ -269,6 +274,7 @@ export class PrimaryRole {
     if (best === undefined) return;
     if (sequenceOf(best.state.received) < (await binlogSequence(session)) - MAX_STANDBY_LAG) return;
     if (lease.alone) {
+      if (await this.#isAnotherJoining(best)) return;
       await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 1');
       // A renewal may have changed the lease first. The next reconciliation then retries, before any standby is named.
       if (!(await this.#deps.keeper.change({ alone: false }, lease))) return;
@@ -277,6 +283,18 @@ export class PrimaryRole {
     if (await this.#hasEverything(best, await binlogSequence(session)))
       await this.#appoint(best, lease.epoch);
     else await this.#admitAll(session);
+  }
+
+  /**
+   * A clone's binary log begins at its position, so a member with an older clone could not follow it, and would clone again. Writes go on
+   * meanwhile, because the primary is alone.
+   */
+  async #isAnotherJoining({ state }: Candidate): Promise<boolean> {
+    const { others, fetchState, clock } = this.#deps;
+    const { sequence, at } = (this.#firstCandidate ??= { sequence: sequenceOf(state.gtid), at: clock() });
+    if (clock() - at > this.#limit('joining')) return false;
+    const states = await Promise.all(others.map(fetchState));
+    return states.some((other) => other !== undefined && sequenceOf(other.gtid) < sequence);
   }
 
   async #admitAll(session: RunningServer['session']): Promise<void> {
