@@ -37,6 +37,8 @@ export interface AgentSurroundings extends Surroundings {
 export type MemberView = Pick<ClusterMember, 'acceptsWrites' | 'mayDonate' | 'state'>;
 
 export class SimulatedAgent {
+  /** The work between a clone's snapshot and its start, which by default takes no time. */
+  prepareClone: (() => Promise<void>) | undefined;
   readonly number: number;
   readonly address: MemberAddress;
   readonly #about: AgentSurroundings;
@@ -326,7 +328,9 @@ export class SimulatedAgent {
     if (from === undefined || server === undefined || !isWhole) throw new Error(`${id} gives no clone`);
     from.#freeClone(server);
     if (this.data.isFull) throw new Error('ENOSPC: no space left on device');
-    this.data = server.data.clone();
+    const data = server.data.clone();
+    if (this.prepareClone !== undefined) await this.prepareClone();
+    this.data = data;
   }
 }
 

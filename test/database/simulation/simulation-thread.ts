@@ -6,7 +6,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { simulateOvertakenChange, simulateRestores, simulateTopologyChanges } from './change-simulation.ts';
 import { FAULTY } from './faulty-members.ts';
 import { simulateGalera } from './galera-simulation.ts';
-import { simulate, simulatePowerCuts, simulateRace, type Scenario } from './simulation.ts';
+import {
+  simulate,
+  simulateOvertakenClone,
+  simulatePowerCuts,
+  simulateRace,
+  type Scenario,
+} from './simulation.ts';
 
 const SCENARIOS = {
   faults: simulate,
@@ -16,6 +22,7 @@ const SCENARIOS = {
   'unheard failover': simulateRace('failOverUnheard'),
   'unheard switchover': simulateRace('switchOverUnheard'),
   'harmless events': simulateRace('passHarmlessEvents'),
+  'overtaken clone': simulateOvertakenClone,
   'replication power cuts': simulatePowerCuts,
   'Galera power cuts': simulateGalera,
   'topology changes': simulateTopologyChanges,

@@ -76,6 +76,11 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     assert.deepEqual(failed?.wrong, undefined);
   });
 
+  it('each member clones once at the first start, even if the older clone starts last', async () => {
+    const { failed } = await simulated({ scenario: 'overtaken clone', firstSeed: 1, count: 2 });
+    assert.deepEqual(failed?.wrong, undefined);
+  });
+
   it('a standby that was replaced while it applied its relay log does not take over', async () => {
     const { failed } = await simulated({ scenario: 'outdated claim', firstSeed: 1, count: 3 });
     assert.deepEqual(failed?.wrong, undefined);

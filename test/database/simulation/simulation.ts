@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { cutPower } from './power-cut.ts';
-import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
+import { pause, SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
 import { StorageFaults } from './storage-faults.ts';
@@ -33,6 +33,7 @@ export type Scenario =
   | 'unheard failover'
   | 'unheard switchover'
   | 'harmless events'
+  | 'overtaken clone'
   | 'replication power cuts'
   | 'Galera power cuts'
   | 'topology changes'
@@ -75,6 +76,15 @@ export function simulateRace(
     const simulation = new Simulation(time, randomFrom(seed), { isQuiet: false });
     return await simulation.run(() => simulation[race]());
   };
+}
+
+/** At the first start, the member with the older clone starts last. */
+export async function simulateOvertakenClone(seed: number): Promise<Outcome> {
+  using time = new VirtualTime();
+  const simulation = new Simulation(time, randomFrom(seed), { isQuiet: false });
+  simulation.delayFirstClone(3_000);
+  const outcome = await simulation.run(() => simulation.passHarmlessEvents());
+  return { ...outcome, wrong: [...outcome.wrong, ...(outcome.said().match(/.*needs a re-clone.*/g) ?? [])] };
 }
 
 class Simulation {
@@ -140,6 +150,11 @@ class Simulation {
       storageFaults: this.#storage.count,
       said: () => this.#said.join('\n'),
     };
+  }
+
+  delayFirstClone(ms: number): void {
+    const delays = [ms];
+    for (const agent of this.#agents) agent.prepareClone = () => pause(this.#time, delays.pop() ?? 0);
   }
 
   async injectFaults(count: number): Promise<void> {
