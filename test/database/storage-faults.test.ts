@@ -64,6 +64,15 @@ soak(
         await writers[Symbol.asyncDispose]();
         await assertKept(database, writers.writes);
         assert.doesNotMatch(log(), /needs a re-clone/);
+        const clone = await connected(database, third, 'holdfast');
+        const [[first]] = await clone.query<RowDataPacket[]>(
+          "SELECT BINLOG_GTID_POS('binlog.000001', 4) AS position",
+        );
+        clone.destroy();
+        assert.ok(
+          log().includes(`starts at GTID position '${first?.['position']}'`),
+          'its log begins at its position',
+        );
       },
       { env: { PATH: programs + delimiter + PATH } },
     );

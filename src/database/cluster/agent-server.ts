@@ -229,7 +229,7 @@ export class AgentServer implements MemberServer {
       limit.throwIfAborted();
       const session = await this.connect(await admin(), CONNECT_TIMEOUT).catch(() => undefined);
       if (session !== undefined) {
-        await this.#setClonePosition(session).finally(() => session.close());
+        await this.#setClonePosition(session, isGalera).finally(() => session.close());
         return this.#checkTables();
       }
       await sleep(POLL);
@@ -311,11 +311,16 @@ export class AgentServer implements MemberServer {
    * Sets the replication position of a fresh clone, which a primary's data does not have. A replica's data has it, and is
    * exact. mariadb-backup records a position from the donor's memory, which lags behind commits in parallel replication.
    */
-  async #setClonePosition(session: ServerSession): Promise<void> {
+  async #setClonePosition(session: ServerSession, isGalera: boolean): Promise<void> {
     const position = await readFile(this.#clonePosition, 'utf8').catch(() => undefined);
     if (position === undefined) return;
     if (sequenceOf(position) >= sequenceOf(await session.text('@@GLOBAL.gtid_slave_pos')))
       await session.rows('SET GLOBAL gtid_slave_pos = ?', [position]);
+    // Without a state, its new binary log would refuse a replica that has exactly the clone's position. The value has to be a literal,
+    // because the server hangs if this statement reads a variable.
+    const applied = await session.text('@@GLOBAL.gtid_slave_pos');
+    if (!isGalera && applied !== '' && (await session.text('@@gtid_binlog_state')) === '')
+      await session.rows('SET GLOBAL gtid_binlog_state = ?', [applied]);
     await rm(this.#clonePosition, { force: true });
   }
 
