@@ -21,7 +21,6 @@ import {
   assertRefused,
   filesBelow,
   idsIn,
-  ledgerOf,
   mark,
   migratorUrl,
   must,
@@ -135,7 +134,7 @@ describe('two single servers with an encrypted archive', () => {
       "INSERT INTO bulk SELECT REPEAT('x', 1000) FROM seq_1_to_20000",
     );
     await write(east, 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO ticks VALUES ()');
-    await (await ledgerOf(east)).erase('orders', 1);
+    await must(east, 'ledger', 'erase', 'orders', '1');
     await caughtUp(east, west);
     assert.equal(await rangeOf(west), range, await must(west, 'logs', 'backup'));
     assert.deepEqual(
