@@ -49,12 +49,13 @@ export function matching(files: readonly string[], parts: readonly string[]): st
 
 /**
  * These run with no other file beside them, because on two cores they then miss their time limits, or make the others miss theirs. The
- * first four apply heavy load, and the next two start the whole example with two clones and a base backup.
+ * first five apply heavy load, and the next two start the whole example with two clones and a base backup.
  */
 export const EXCLUSIVE: readonly string[] = [
   'test/example/thousand-members.soak.ts',
   'test/handoff/drill.soak.ts',
   'test/database/server-dependent/busy-donor.soak.ts',
+  'test/database/drivers/drivers.test.ts',
   // After a freeze, the instances need spare CPU to work off the queued requests before those time out.
   'test/machine-services/drills.soak.ts',
   'test/dashboard/example.soak.ts',
