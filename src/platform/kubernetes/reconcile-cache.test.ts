@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { FULL, prepared, surroundings } from '../../../test/simulation/rendered.ts';
@@ -64,9 +64,12 @@ test('the cache does not keep the snapshot that its objects were rendered from',
     return new WeakRef(context);
   };
   const context = render();
-  await setImmediate();
   setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as NodeJS.GCFunction)();
+  // V8 may hold an object for a while, as during a compilation in the background, so one collection proves no leak.
+  for (let round = 0; round < 200 && context.deref() !== undefined; round += 1) {
+    await setTimeout(25);
+    (runInNewContext('gc') as NodeJS.GCFunction)();
+  }
   assert.equal(context.deref(), undefined);
   assert.equal(cache.app(FULL), app);
 });
