@@ -233,8 +233,8 @@ test("KILL with the client's id cancels its own query after a move, and is soft"
     `SET GLOBAL general_log = OFF; SELECT argument FROM mysql.general_log WHERE argument LIKE '%kill %' AND argument NOT LIKE '%general_log%'`,
   );
   assert.deepEqual(
-    new Set(logged[1]?.map((row) => /KILL SOFT \w+/.exec(String(row['argument']))?.[0].toUpperCase())),
-    new Set(['KILL SOFT QUERY', 'KILL SOFT CONNECTION']),
+    logged[1]?.map((row) => /KILL SOFT \w+/.exec(String(row['argument']))?.[0].toUpperCase()),
+    [...kills.map(() => 'KILL SOFT QUERY'), 'KILL SOFT CONNECTION'],
   );
   const other = await RawClient.open(proxied.port, testAccounts.services[0] ?? ACCOUNT);
   assert.match(await other.value(`KILL ${bystander.id}`), /^error 1095/);
