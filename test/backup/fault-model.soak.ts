@@ -1,8 +1,10 @@
 /** The archive's fault model with real servers. `simulation/` tries many more orders of these faults. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { continuousLogs } from '../../src/database/backup/binlog-files.ts';
+import { serverPaths } from '../../src/database/server/server-config.ts';
 import { until } from '../database/command.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
@@ -59,6 +61,21 @@ test('a store that refuses writes can be restored from, and is continued when it
   await untilBackup(app);
   await must(app, 'restore', '--to', 'latest', '--table', 'orders');
   assert.equal(await idsIn(app, 'orders_restored'), '1,3,4');
+});
+
+test('the archive continues without a gap after a power cut has left zeros at the end of the binary log', async () => {
+  await using app = await createShop();
+  await start(app);
+  await order(app, 1);
+  await app.killAll();
+  const { data } = serverPaths(join(app.path, '.holdfast/database'));
+  appendFileSync(join(data, (await continuousLogs(data)).at(-1) ?? assert.fail()), Buffer.alloc(5_000));
+  await must(app, 'up', '--detach');
+  await order(app, 2);
+  await untilBackup(app);
+  await must(app, 'restore', '--to', await mark(app), '--table', 'orders');
+  assert.equal(await idsIn(app, 'orders_restored'), '1,2');
+  assert.equal((await json<{ windows: unknown[] }>(app, 'backup', 'list')).windows.length, 1);
 });
 
 test('a restore reads few of the later entries, and still counts their writes and repeats their erasures', async () => {

@@ -1,5 +1,5 @@
 /** Binary log events and a store in memory, for tests that need no server. */
-import { deflateSync } from 'node:zlib';
+import { crc32, deflateSync } from 'node:zlib';
 import type { Archive } from '../../src/backup/archive/archive.ts';
 import type { Leg } from '../../src/backup/archive/history.ts';
 import { chainOf, transactionsOf } from '../../src/backup/archive/read-log.ts';
@@ -11,6 +11,7 @@ function event(type: number, body: Buffer): Buffer {
   bytes.writeUInt8(type, 4);
   bytes.writeUInt32LE(1, 5);
   bytes.writeUInt32LE(bytes.length, 9);
+  bytes.writeUInt32LE(crc32(bytes.subarray(0, -4)), bytes.length - 4);
   return bytes;
 }
 

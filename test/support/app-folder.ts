@@ -209,19 +209,21 @@ export class AppFolder implements AsyncDisposable {
     }
   }
 
+  async killAll(): Promise<void> {
+    // Controllers and commands are killed first, because they would start other processes.
+    const all = this.processes().toSorted((a, b) => Number(a.id !== undefined) - Number(b.id !== undefined));
+    for (const { pid } of all) killNow(pid);
+    await eventually('nothing runs', () => {
+      const left = this.processes();
+      for (const { pid } of left) killNow(pid);
+      return left.length === 0;
+    });
+  }
+
   /** Kills all processes and removes the folder. */
   async dispose(): Promise<void> {
     try {
-      // Controllers and commands are killed first, because they would start other processes.
-      const all = this.processes().toSorted(
-        (a, b) => Number(a.id !== undefined) - Number(b.id !== undefined),
-      );
-      for (const { pid } of all) killNow(pid);
-      await eventually('nothing runs', () => {
-        const left = this.processes();
-        for (const { pid } of left) killNow(pid);
-        return left.length === 0;
-      });
+      await this.killAll();
     } finally {
       await this.#keepLogs();
       await rm(this.#parent, { recursive: true, force: true, maxRetries: 5 });

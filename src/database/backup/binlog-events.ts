@@ -3,7 +3,7 @@
  * write checksums. Pure.
  */
 import { createHash, type Hash } from 'node:crypto';
-import { constants, inflateSync } from 'node:zlib';
+import { constants, crc32, inflateSync } from 'node:zlib';
 import { OperationError } from '../../base/errors.ts';
 import { erasureIn, type Erasure } from '../erasure.ts';
 import { entryTable } from '../ledger-tables.ts';
@@ -56,6 +56,9 @@ export interface Transaction {
   fingerprint(): string;
 }
 
+/** Bytes of a binary log that are not an event. */
+export class CorruptLog extends OperationError {}
+
 /**
  * Splits a stream that begins at an event. A large event comes in fragments, which `TransactionTracker` follows. Other bytes of an
  * incomplete last event stay in it.
@@ -67,23 +70,27 @@ export class EventSplitter {
   /** The bytes of a large event that are still to come. */
   #left = 0;
 
-  /** @throws OperationError for bytes that are not an event */
+  /** @throws CorruptLog */
   push(chunk: Buffer): Buffer[] {
+    return [...this.split(chunk)];
+  }
+
+  /** Like `push`, but the events before corrupt bytes come first. It must be read to its end before the next chunk. */
+  *split(chunk: Buffer): Generator<Buffer, void> {
     const fragment = chunk.subarray(0, this.#left);
     this.#left -= fragment.length;
-    const events = fragment.length === 0 ? [] : [fragment];
+    if (fragment.length > 0) yield fragment;
     const fresh = chunk.subarray(fragment.length);
     if (fresh.length > 0) this.#held.push(fresh);
     this.#size += fresh.length;
-    if (this.#size < Math.min(this.#needed, MAX_HELD_BYTES)) return events;
+    if (this.#size < Math.min(this.#needed, MAX_HELD_BYTES)) return;
     let rest = this.#held.length === 1 ? fresh : Buffer.concat(this.#held);
     for (let size = sizeOf(rest); rest.length >= Math.min(size, MAX_HELD_BYTES); size = sizeOf(rest)) {
-      events.push(rest.subarray(0, size));
+      yield rest.subarray(0, size);
       this.#left = Math.max(0, size - rest.length);
       rest = rest.subarray(size);
     }
     [this.#held, this.#size, this.#needed] = [rest.length === 0 ? [] : [rest], rest.length, sizeOf(rest)];
-    return events;
   }
 }
 
@@ -91,8 +98,14 @@ function sizeOf(bytes: Buffer): number {
   if (bytes.length < HEADER_BYTES) return HEADER_BYTES;
   const size = bytes.readUInt32LE(9);
   if (size < HEADER_BYTES + CHECKSUM_BYTES || size > MAX_EVENT_BYTES)
-    throw new OperationError(`the binary log is corrupt: it has an event of ${size} bytes`);
+    throw new CorruptLog(`the binary log is corrupt: it has an event of ${size} bytes`);
   return size;
+}
+
+/** Returns whether the zeros that a power cut has left begin within this whole event. */
+export function endsInLostPage(event: Buffer): boolean {
+  const end = event.length - CHECKSUM_BYTES;
+  return event.at(-1) === 0 && crc32(event.subarray(0, end)) !== event.readUInt32LE(end);
 }
 
 class OpenTransaction implements Transaction {
@@ -194,6 +207,11 @@ export class TransactionTracker {
   /** The last event: its type, its bytes that are still to come, and whether it ends the transaction. */
   readonly #event = { type: 0, left: 0, isLast: false };
 
+  /** Whether the next bytes begin an event, instead of continuing a large one. */
+  get isBetweenEvents(): boolean {
+    return this.#event.left === 0;
+  }
+
   /** @returns undefined for an event between transactions */
   add(bytes: Buffer): { readonly transaction: Transaction; readonly isLast: boolean } | undefined {
     const event = this.#event;
@@ -250,7 +268,7 @@ export interface LogHeader {
 
 /** @returns undefined if the file's first two events are incomplete */
 export function logHeader(start: Buffer): LogHeader | undefined {
-  const [first, list] = new EventSplitter().push(start.subarray(MAGIC.length));
+  const [first, list] = new EventSplitter().split(start.subarray(MAGIC.length));
   if (first === undefined || list?.readUInt8(4) !== GTID_LIST) return undefined;
   const format = Buffer.from(first);
   format.writeUInt8(format.readUInt8(17) & ~IN_USE, 17);

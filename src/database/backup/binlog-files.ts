@@ -6,6 +6,8 @@ import { readRange, readIfThere, removeFile, writeFileSafely } from '../../base/
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
   beginsRun,
+  CorruptLog,
+  endsInLostPage,
   EventSplitter,
   logHeader,
   TransactionTracker,
@@ -13,7 +15,7 @@ import {
   type Transaction,
 } from './binlog-events.ts';
 
-/** This file names the last log that was written before the server ran without one. */
+/** This file names the last log after which writes are missing: the server ran without a log, or this one is corrupt. */
 const UNLOGGED = 'holdfast-unlogged';
 const HEADER_BYTES = 4_096;
 const CHUNK_BYTES = 256 * 1024;
@@ -42,6 +44,19 @@ export function forgetUnloggedStart(data: string): Promise<void> {
 export async function noteUnloggedStart(data: string): Promise<void> {
   const last = (await allLogs(data)).at(-1);
   if (last !== undefined) await writeFileSafely(join(data, UNLOGGED), last);
+}
+
+/**
+ * Call this for a log that is corrupt after the transaction `sequence`. A power cut leaves zeros where a log was not synced yet. The
+ * server's recovery stops there too, so the next log begins with what follows that transaction.
+ * @throws CorruptLog if it does not. Later reads then begin with the next log, so that the archive continues after a gap.
+ */
+export async function requireNothingLost(data: string, file: string, sequence: number): Promise<void> {
+  const next = (await allLogs(data)).find((name) => fileNumber(name) > fileNumber(file));
+  const before = next && (await readLogHeader(join(data, next)))?.before;
+  if (before === undefined || sequenceOf(before) <= sequence) return;
+  await writeFileSafely(join(data, UNLOGGED), file);
+  throw new CorruptLog(`${file} is corrupt, and lacks transactions up to ${before}`);
 }
 
 /**
@@ -87,7 +102,10 @@ export interface ReadOptions {
   readonly onChunk?: ((bytes: number) => void) | undefined;
 }
 
-/** Yields the complete transactions between two offsets of a file, except local ones. */
+/**
+ * Yields the complete transactions between two offsets of a file, except local ones.
+ * @throws CorruptLog after those that precede the damage
+ */
 export async function* readTransactions(
   path: string,
   { start, end, maxBytes, onChunk }: ReadOptions,
@@ -97,11 +115,14 @@ export async function* readTransactions(
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
   for await (const chunk of readChunks(path, start, end)) {
     onChunk?.(chunk.length);
-    for (const event of splitter.push(chunk)) {
+    for (const event of splitter.split(chunk)) {
+      const isWhole = tracker.isBetweenEvents;
       const found = tracker.add(event);
       offset += event.length;
       if (found === undefined) continue;
       const { transaction, isLast } = found;
+      if (isLast && isWhole && endsInLostPage(event))
+        throw new CorruptLog(`the binary log is corrupt: ${transaction.gtid} ends in zeros`);
       if (transaction !== current.transaction)
         current = { transaction, start: offset - event.length, events: [] };
       if (offset - current.start > maxBytes) delete current.events;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -8,13 +8,13 @@ import * as fc from 'fast-check';
 import { logFileStart, transaction } from '../../../test/backup/made-up-log.ts';
 import { EventSplitter, TransactionTracker } from './binlog-events.ts';
 import { noteUnloggedStart } from './binlog-files.ts';
-import { lastPosition, locate, scan } from './binlog-scan.ts';
+import { firstPosition, lastPosition, locate, scan } from './binlog-scan.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'holdfast-binlog-'));
 after(() => rmSync(parent, { recursive: true }));
 
-/** Each file has its rows, one transaction each, and then the first bytes of one that a crash has cut off. */
-function dataWith(files: readonly (readonly string[])[], torn = 0): string {
+/** Each file has its rows, one transaction each, and then the first bytes of one that a crash has cut off, and zeros. */
+function dataWith(files: readonly (readonly string[])[], torn = 0, zeros = 0): string {
   const data = mkdtempSync(join(parent, 'data-'));
   let sequence = 0;
   const names = files.map((rows, index) => {
@@ -22,7 +22,7 @@ function dataWith(files: readonly (readonly string[])[], torn = 0): string {
     const name = `binlog.00000${index + 1}`;
     writeFileSync(
       join(data, name),
-      Buffer.concat([...parts, transaction(sequence + 1, 'torn').subarray(0, torn)]),
+      Buffer.concat([...parts, transaction(sequence + 1, 'torn').subarray(0, torn), Buffer.alloc(zeros)]),
     );
     return `./${name}\n`;
   });
@@ -70,11 +70,14 @@ test('a scan continues at any position, across files and crashes, and stops at i
     minLength: 1,
     maxLength: 4,
   });
+  // The zeros may also begin within the commit of the transaction that was cut off.
+  const tornBytes = fc.nat(transaction(1, 'torn').length - 5);
+  const zeroBytes = fc.constantFrom(0, 10, 5_000);
   await fc.assert(
-    fc.property(files, fc.nat(150), fc.nat(), fc.nat(), async (rows, torn, one, other) => {
+    fc.property(files, tornBytes, zeroBytes, fc.nat(), fc.nat(), async (rows, torn, zeros, one, other) => {
       const all = rows.flat();
       const [from = 0, to = 0] = [one, other].map((n) => n % (all.length + 1)).toSorted((a, b) => a - b);
-      const data = dataWith(rows, torn);
+      const data = dataWith(rows, torn, zeros);
       const position = (await lastPosition(data, { sequence: from })) ?? assert.fail();
       const read = await scan(data, position, (await locate(data, position)) ?? assert.fail(), {
         sequence: to,
@@ -86,8 +89,22 @@ test('a scan continues at any position, across files and crashes, and stops at i
         Buffer.concat(all.map((row, index) => transaction(index + 1, row)).slice(from, to)),
       );
     }),
-    { numRuns: 30 },
+    { numRuns: 100 },
   );
+});
+
+test('zeros in place of committed transactions are never skipped, and the log then begins after their file', async () => {
+  const data = dataWith([['a', 'b', 'c'], ['d']]);
+  const position = (await lastPosition(data, { sequence: 1 })) ?? assert.fail();
+  const cursor = (await locate(data, position)) ?? assert.fail();
+  const path = join(data, cursor.file);
+  const { length } = readFileSync(path);
+  writeFileSync(path, readFileSync(path).fill(0, length - 6));
+  const committed = { file: cursor.file, offset: length };
+  await assert.rejects(scan(data, position, cursor, { sequence: 9, committed }), /0-1-3 ends in zeros/);
+  await assert.rejects(scan(data, position, cursor, { sequence: 9 }), /lacks transactions up to 0-1-3/);
+  assert.equal(await scan(data, position, cursor, { sequence: 9 }), undefined);
+  assert.equal((await firstPosition(data, { sequence: 9 }))?.gtid, '0-1-4');
 });
 
 test('another history with the same GTID does not continue a position', async () => {

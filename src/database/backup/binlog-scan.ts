@@ -6,12 +6,20 @@ import { join } from 'node:path';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { journalTable } from '../migration-hold.ts';
 import { sequenceOf } from '../replication/gtid.ts';
-import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
+import {
+  changesTable,
+  CorruptLog,
+  erasuresOf,
+  isHousekeeping,
+  MAGIC,
+  type Transaction,
+} from './binlog-events.ts';
 import {
   continuousLogs,
   fileNumber,
   readLogHeader,
   readTransactions,
+  requireNothingLost,
   type ReadOptions,
   type StoredTransaction,
 } from './binlog-files.ts';
@@ -111,7 +119,31 @@ function wholeFile(
   { onChunk }: Watched,
   end = Infinity,
 ): AsyncGenerator<StoredTransaction, void> {
-  return readTransactions(join(data, file), { start: MAGIC.length, end, maxBytes: 0, onChunk });
+  return untilTornEnd(data, file, { start: MAGIC.length, end, maxBytes: 0, onChunk }, 0);
+}
+
+/**
+ * Reads a file that a power cut may have left with zeros at its end. What a running server has committed has none.
+ * @param after the last sequence number before `options.start`, if that is not the file's start
+ */
+async function* untilTornEnd(
+  data: string,
+  file: string,
+  options: ReadOptions,
+  after: number,
+): AsyncGenerator<StoredTransaction, void> {
+  const path = join(data, file);
+  let last = after;
+  try {
+    for await (const stored of readTransactions(path, options)) {
+      last = stored.transaction.sequence;
+      yield stored;
+    }
+  } catch (error) {
+    if (!(error instanceof CorruptLog) || options.end !== Infinity) throw error;
+    const before = (await readLogHeader(path))?.before ?? '';
+    await requireNothingLost(data, file, Math.max(last, sequenceOf(before)));
+  }
 }
 
 function positionOf(transaction: Transaction): LogPosition {
@@ -160,12 +192,8 @@ export async function scan(
     const header = end === 0 ? undefined : await readLogHeader(path);
     if (header === undefined) continue;
     read.enter(file, header.format);
-    for await (const stored of readTransactions(path, {
-      start: read.cursor.offset,
-      end,
-      maxBytes: MAX_BYTES,
-      onChunk: limit.onChunk,
-    })) {
+    const options = { start: read.cursor.offset, end, maxBytes: MAX_BYTES, onChunk: limit.onChunk };
+    for await (const stored of untilTornEnd(data, file, options, sequenceOf(after.gtid))) {
       if (stored.transaction.sequence > limit.sequence) return read.result(true);
       if (!read.add(stored)) return undefined;
       if (read.size >= MAX_BYTES) return read.result(false);
