@@ -229,8 +229,10 @@ test("KILL with the client's id cancels its own query after a move, and is soft"
   await killer.run(bytes([0x0c], int32(client.id)));
   await client.closed();
   assert.equal(await bystander.value('SELECT 1'), '1');
+  // The server logs a prepare after its response, so that entry may come after the log was turned on.
   const [logged] = await proxied.admin.query<RowDataPacket[][]>(
-    `SET GLOBAL general_log = OFF; SELECT argument FROM mysql.general_log WHERE argument LIKE '%kill %' AND argument NOT LIKE '%general_log%'`,
+    `SET GLOBAL general_log = OFF; SELECT argument FROM mysql.general_log
+      WHERE command_type <> 'Prepare' AND argument LIKE '%kill %' AND argument NOT LIKE '%general_log%'`,
   );
   assert.deepEqual(
     logged[1]?.map((row) => /KILL SOFT \w+/.exec(String(row['argument']))?.[0].toUpperCase()),
