@@ -116,7 +116,7 @@ describe('a lost cluster', () => {
       await removeNamespace(user.user.cluster, 'shop');
       await user.setCredentials();
       await user.must(`holdfast secret set mail password ${PRODUCTION}`, 'newer');
-      const refused = await user.run('holdfast deploy production');
+      const refused = await user.run('holdfast deploy production --copy-login');
       assert.equal(refused.code, 1, refused.output);
       assert.match(refused.output, /an empty database is not started.*restore --from s3:.*another path/s);
       assert.doesNotMatch(
