@@ -1,11 +1,14 @@
 /** Runs `secret`, `migrate`, `smoke`, `open`, `run` and `down` against a small application in a named environment. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { realpath } from 'node:fs/promises';
 import { get } from 'node:http';
+import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { until } from '../cluster/until.ts';
 import { AppFolder, type Running } from '../support/app-folder.ts';
 import { program } from '../support/programs.ts';
+import { newerMariadb } from '../support/second-mariadb.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { removeNamespace } from './support/remove-namespace.ts';
@@ -45,7 +48,9 @@ describe('commands on a cluster', () => {
   before(async () => {
     const holdfast = resources.use(await startHoldfast({ nodes: 1 }));
     resources.defer(() => removeNamespace(holdfast.cluster, NAMESPACE));
-    env = { KUBECONFIG: holdfast.cluster.kubeconfig };
+    // The shadow database needs the series of the cluster's server, and finds its system tables beside the program itself.
+    const server = dirname(await realpath(join((await newerMariadb()).server, 'mariadbd')));
+    env = { KUBECONFIG: holdfast.cluster.kubeconfig, PATH: `${server}:${process.env['PATH']}` };
     const files = {
       'migrations/V1__note.sql': FIRST,
       'next/V1__note.sql': FIRST,
