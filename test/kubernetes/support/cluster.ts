@@ -4,9 +4,10 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { ImageArchives } from '../../cluster/images.ts';
 import { cacheFolder, clusterFolder, runScript } from '../../cluster/run-script.ts';
 import { until } from '../../cluster/until.ts';
@@ -71,6 +72,9 @@ export interface TestCluster extends AsyncDisposable {
 /** The timeout of one script command. The longest is an `up` that imports the base images. */
 const commandTimeoutMs = 300_000;
 
+/** A file that asks for one node may get this many, which saves a new cluster for it. */
+const USUAL_NODES = 2;
+
 /** How long to wait until another test has released a shared cluster, in ms. */
 const takeWithinMs = 1_800_000;
 
@@ -97,6 +101,9 @@ export async function startCluster(options: ClusterOptions): Promise<TestCluster
   };
   const cluster = ownCluster(env, keeper);
   try {
+    // A node that an earlier file has added would take the pods that this one expects on its own nodes.
+    const surplus = join(dirname(cluster.kubeconfig), `node${Math.max(options.nodes, USUAL_NODES) + 1}`);
+    if (existsSync(surplus)) await run(env, ['down']);
     await run(env, ['up', '--nodes', String(options.nodes)]);
     if (!options.isCloud) await cluster.load(Object.values(images));
     return cluster;
