@@ -44,7 +44,7 @@ describe('volumes on a cluster without a schedule for their snapshots', () => {
     const node = await nodeOf('pod/blog-cache-1');
     t.after(() => blog.kubectl('uncordon', node));
     const selector = 'app.kubernetes.io/name in (volume-agent, cache)';
-    await blog.kubectl('drain', node, '--pod-selector', selector, '--timeout=120s');
+    await blog.kubectl('drain', node, '--pod-selector', selector, '--delete-emptydir-data', '--timeout=120s');
     await blog.send('/cache/second=2', 'PUT');
     await untilArchived({ uploads: 1, 'data.1': 2 });
     await blog.until('no agent is on the drained node', async () =>
