@@ -10,7 +10,8 @@ import { rankQueries } from '../database/activity/query-ranking.ts';
 import { QueryStore } from '../database/activity/query-store.ts';
 import { parseAccounts, readAccountFiles } from '../database/agent/account-files.ts';
 import { passwordHashes, type PasswordHashes } from '../database/proxy/protocol/handshake.ts';
-import { singleServerFeed } from '../database/proxy/routing/news-feed.ts';
+import { pollUntil } from '../base/poll.ts';
+import { DRAIN_TIMING, singleServerFeed } from '../database/proxy/routing/news-feed.ts';
 import type { AgentAddress, Role } from '../database/proxy/routing/news.ts';
 import { remoteNews } from '../database/proxy/routing/remote-news.ts';
 import { Routes } from '../database/proxy/routing/routes.ts';
@@ -72,9 +73,13 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
       );
     },
     async drain(onDrained, signal) {
-      await single.drainServer();
+      routes.hold(true);
+      const haveLeft = (): boolean => proxy.sessions.every(({ server }) => server === undefined);
+      const { poll: interval, limit: timeout } = DRAIN_TIMING;
+      await Promise.all([single.drainServer(), pollUntil(haveLeft, { interval, timeout })]);
       onDrained();
       if (!signal.aborted) await once(signal, 'abort');
+      routes.hold(false);
       single.resume();
     },
     counts: () => proxy.counts,

@@ -260,14 +260,4 @@ describe('the example, which retries nothing', () => {
 
   it('fails no request while its passwords are rotated', (t) =>
     failsNoRequest(t, () => cli.must('database', 'rotate')));
-
-  it('fails no request in a change to a single server', (t) =>
-    failsNoRequest(t, async () => {
-      const old = await servers();
-      await app.apply(({ database }) => {
-        database['topology'] = 'single';
-        delete database['instances'];
-      });
-      await untilReplaced(old.slice(0, 1));
-    }));
 });

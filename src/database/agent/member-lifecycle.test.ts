@@ -1,7 +1,6 @@
 /** What a primary or a standby does before the shutdown of its server, after a stop signal or for a restore. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import { MemberLifecycle, type LifecycleDependencies } from './member-lifecycle.ts';
 
@@ -181,40 +180,4 @@ test('a Galera primary commits a restore although a joining server would hang it
     signal: stop.signal,
   } as unknown as LifecycleDependencies).run();
   assert.deepEqual(swapped, [1]);
-});
-
-test('for a change to a single server, a replica stops only after the primary has drained, and the sessions then stay held', async () => {
-  const events: string[] = [];
-  const keeper = {
-    lease: { ...NO_LEASE, primary: 'a', state: 'active', topology: 'galera', awaitsDrain: true },
-    stretch: (ms: number) => ms,
-    async change(change: LeaseChange) {
-      Object.assign(keeper.lease, change);
-      return true;
-    },
-  };
-  const run = (self: string, signal: AbortSignal) =>
-    new MemberLifecycle({
-      clients: {
-        drainServer: async () => void events.push(`${self} drains`),
-        resume: () => events.push(`${self} resumes`),
-      },
-      self,
-      desired: 'galera',
-      others: [],
-      clock: () => 0,
-      log: () => undefined,
-      newKeeper: () => keeper,
-      newMember: () => ({ acceptsWrites: self === 'a', run: async () => undefined }),
-      repair: { isActive: false, reconcile: () => false },
-      signal,
-    } as unknown as LifecycleDependencies).run();
-  const stop = new AbortController();
-  const replica = run('b', AbortSignal.abort());
-  await setImmediate();
-  const primary = run('a', stop.signal);
-  await replica;
-  stop.abort();
-  await primary;
-  assert.deepEqual(events, ['a drains', 'b drains', 'a drains']);
 });

@@ -5,7 +5,6 @@ import { messageOf } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sleep, untilTick } from '../../base/sleep.ts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
-import { untilDrained } from '../cluster/drain-request.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
@@ -37,8 +36,6 @@ const TIMING = {
   poll: 10,
   /** The interval at which a member that passes its role on asks the others. */
   successor: 100,
-  /** How long the sessions wait for a change to a single server. If the primary is not stopped by then, it serves them again. */
-  hold: 20_000,
 } as const;
 
 /** How many times a stopping member asks another one before it considers that one down. */
@@ -131,7 +128,6 @@ export class MemberLifecycle {
       });
       if (this.generation.topology !== topology) log(`switches to the ${this.generation.topology} topology`);
     }
-    if (!this.member.acceptsWrites) await untilDrained(() => this.keeper.lease);
     if (!this.member.acceptsWrites && this.generation.topology === 'replication') await this.#resign();
     // A standby may have been promoted while it tried to resign.
     if (this.member.acceptsWrites) await this.#switchOver();
@@ -182,21 +178,8 @@ export class MemberLifecycle {
     const { repair, pendingRestore, isArchived, signal } = this.#deps;
     if (pause !== undefined) await this.keeper.nextChange(untilTick(pause, this.#deps.clock()), signal);
     if (signal.aborted || isSuperseded(this.generation, this.keeper.stored)) return {};
-    if (this.member.acceptsWrites && this.keeper.lease?.awaitsDrain === true) await this.#holdSessions();
     if (repair.reconcile(this.keeper.lease)) return { hasRepair: true };
     return { pendingRestore: isArchived ? await pendingRestore() : undefined };
-  }
-
-  /** A write that was still waiting for the other members when the primary stops would have an unknown outcome. */
-  async #holdSessions(): Promise<void> {
-    const [{ clients, signal, log }, { keeper }] = [this.#deps, this];
-    log('holds the sessions, because the database becomes a single server');
-    await clients.drainServer();
-    const confirm = async (): Promise<boolean> =>
-      keeper.lease !== undefined && keeper.change({ awaitsDrain: false }, keeper.lease);
-    await pollUntil(confirm, { interval: TIMING.poll, timeout: TIMING.switchover, signal });
-    await sleep(TIMING.hold, signal);
-    if (!signal.aborted) clients.resume();
   }
 
   async #isReady(): Promise<boolean> {

@@ -39,11 +39,6 @@ const leaseSchema = z.object({
   /** The target of a requested switchover. */
   wanted: z.string().nullable(),
   /**
-   * The other members are about to stop for a change to a single server, after which the primary could not commit. The platform sets
-   * this, and the primary clears it when its clients' sessions wait in their proxies.
-   */
-  awaitsDrain: z.boolean().default(false),
-  /**
    * The id of the database that the data belongs to. Each new database gets a new one. It is null in a lease from an
    * older release.
    */
@@ -128,7 +123,6 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
   const cleared = {
     standby: null,
     wanted: null,
-    awaitsDrain: false,
     blocked: null,
     disputed: false,
     lag: 0,

@@ -29,6 +29,7 @@ export class Routes {
   readonly #former = new Map<Role, Route>();
   #routes: readonly Route[] = [];
   #seeds: readonly AgentAddress[] = [];
+  #isHeld = false;
   /** Called after any change. */
   onChange = (): void => undefined;
 
@@ -40,6 +41,12 @@ export class Routes {
   seed(agents: readonly AgentAddress[]): void {
     this.#seeds = agents;
     this.#relink();
+    this.onChange();
+  }
+
+  /** While it is held, the sessions finish their transactions, leave their servers and wait, whatever the agents offer. */
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
     this.onChange();
   }
 
@@ -72,6 +79,7 @@ export class Routes {
   }
 
   choose(role: Role): Route | undefined {
+    if (this.#isHeld) return undefined;
     return choose(this.#routes, role, this.#options.clock()) ?? this.#formerRoute(role);
   }
 
@@ -80,7 +88,8 @@ export class Routes {
     const [now, link] = [this.#options.clock(), this.#linkOf.get(route)];
     if (link === undefined) return this.isIncomplete ? 'use' : 'finish';
     if (isActive || link.awaitsReport) link.renew(now);
-    return verdictOf(this.#routes, route, role, now);
+    const verdict = verdictOf(this.#routes, route, role, now);
+    return this.#isHeld && (verdict === 'use' || verdict === 'improve') ? 'finish' : verdict;
   }
 
   /** Asks every agent, for a session that waits. */

@@ -1,6 +1,5 @@
 /** The database writes that are more than applying a rendered object. */
 import { valueAt } from '../../../base/raw-value.ts';
-import { requestDrain } from '../../../database/cluster/drain-request.ts';
 import type { LeaseChange } from '../../../database/cluster/lease.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-object.ts';
@@ -82,21 +81,15 @@ export class DatabaseWrites {
   }
 
   async #changeLease(change: LeaseChange): Promise<void> {
-    const lease = leaseOf(this.#input.view, this.#ref);
+    const { client, view } = this.#input;
+    const lease = leaseOf(view, this.#ref);
+    const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
     const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
-    if (lease !== undefined) await this.#leaseStore().change(lease, change, limit);
-  }
-
-  #leaseStore(): ConfigMapLease {
-    const { client } = this.#input;
-    return new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
+    if (lease !== undefined) await store.change(lease, change, limit);
   }
 
   /** Scales down first, so that the server that remains is not changed while the others are still running. */
   async #scaleDown(live: KubeObject, replicas: number): Promise<void> {
-    const isServing = leaseOf(this.#input.view, this.#ref)?.state === 'active';
-    const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
-    if (replicas === 1 && isServing && !(await requestDrain(this.#leaseStore(), limit))) return;
     const patch = { metadata: versionOf(live), spec: { replicas } };
     await this.#input.client.mergePatch(RESOURCE_TYPES.StatefulSet, live.metadata, patch);
   }

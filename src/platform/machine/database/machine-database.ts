@@ -237,7 +237,7 @@ export class MachineDatabase {
       return this.#members.start(id);
     }
     // After a change from several servers to one, the others must stop first.
-    await this.#members.leaveToFirst(this.#end.signal);
+    await this.#members.leaveToFirst(this.#end.signal, (work) => this.#sqlProxy.whileDrained(work));
     if (!this.#table.isRunning(DATABASE)) await swapInRestore(this.#state.database);
     if (!(await this.#guard.check())) return;
     if (await this.#isOutdated())

@@ -24,7 +24,10 @@ async function requestedSwitchover(t: TestContext, lease: LeaseChange): Promise<
   const read = t.mock.method(FileLeaseStore.prototype, 'read');
   read.mock.mockImplementationOnce(() => (hurry.abort(), store.read()), 1);
   const members = new MachineMembers({ table, state, searchPath: '' }, () => undefined, hurry.signal);
-  await assert.rejects(members.leaveToFirst(hurry.signal), /database-2 is still the primary/);
+  await assert.rejects(
+    members.leaveToFirst(hurry.signal, (work) => work()),
+    /database-2 is still the primary/,
+  );
   return (await store.read()).wanted;
 }
 

@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
-import { pollUntil } from '../../../base/poll.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { memberCertificate } from '../../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
@@ -15,7 +14,6 @@ import type { AgentState } from '../../../database/agent/agent-state.ts';
 import { MemberClient } from '../../../database/agent/member-client.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
-import { requestDrain, untilDrained } from '../../../database/cluster/drain-request.ts';
 import { outageText } from '../../../database/cluster/outage.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import {
@@ -225,9 +223,13 @@ export class MachineMembers {
 
   /**
    * Switches over to the first server and then stops all members, so that it can continue as a single server.
+   * @param whileDrained keeps the sessions away, because the primary cannot commit once the others have stopped
    * @throws OperationError when another server has the latest data
    */
-  async leaveToFirst(hurry: AbortSignal): Promise<void> {
+  async leaveToFirst(
+    hurry: AbortSignal,
+    whileDrained: (work: () => Promise<void>) => Promise<void>,
+  ): Promise<void> {
     if (!this.isRunning) return;
     const store = new FileLeaseStore(leaseFolder(this.#deps.state));
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
@@ -240,11 +242,7 @@ export class MachineMembers {
         await store.change(lease, { wanted: DATABASE });
       await sleep(POLL);
     }
-    if (isFirstPrimary(await store.read())) {
-      await pollUntil(() => requestDrain(store, hurry), { interval: POLL, timeout: SWITCHOVER_TIMEOUT });
-      await untilDrained(() => store.read());
-      await this.stop(hurry);
-    }
+    if (isFirstPrimary(await store.read())) await whileDrained(() => this.stop(hurry));
     const lease = await store.read();
     if (this.isRunning || lease.primary !== DATABASE) throw notYetSingle(lease);
   }

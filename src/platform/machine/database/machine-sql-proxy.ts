@@ -118,7 +118,7 @@ export class MachineSqlProxy {
     );
   }
 
-  /** Lets the sessions leave a single server, and has them wait during the work. A proxy that does not respond holds nothing up. */
+  /** Lets the sessions leave their servers, and has them wait during the work. A proxy that does not respond holds nothing up. */
   async whileDrained(work: () => Promise<void>): Promise<void> {
     if (!this.#deps.table.isRunning(SQL_PROXY)) return work();
     const [over, drained] = [new AbortController(), new AbortController()];
