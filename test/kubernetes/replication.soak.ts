@@ -14,7 +14,7 @@ import { migrationsWithMembers } from './support/example.ts';
 import { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { assertUnharmedIn, crew, everybodyAnswers, logInsWork, startLoad } from './support/members.ts';
-import { processesOf } from './support/pod-processes.ts';
+import { killIn, processesOf } from './support/pod-processes.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 import { shopFolder } from './support/shop-folder.ts';
 import { READY_WITHIN } from './support/test-app.ts';
@@ -128,6 +128,9 @@ describe('a database with several servers', () => {
       async () => (await app.lease()).position !== position,
     );
     const { client } = holdfast;
+    // A deleted pod gets two seconds in any case, which can be enough to pass both roles on to the third server.
+    const doomed = (await app.pods()).filter(({ metadata }) => metadata.name !== third.name);
+    await Promise.all(doomed.map((pod) => killIn(pod, '', 'SIGSTOP')));
     for (const pod of lost)
       await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, { ...pod, name: `data-${pod.name}` });
     await Promise.all(lost.map((pod) => client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 })));
