@@ -72,11 +72,11 @@ export class EventSplitter {
 
   /** @throws CorruptLog */
   push(chunk: Buffer): Buffer[] {
-    return [...this.split(chunk)];
+    return [...this.eventsIn(chunk)];
   }
 
   /** Like `push`, but the events before corrupt bytes come first. It must be read to its end before the next chunk. */
-  *split(chunk: Buffer): Generator<Buffer, void> {
+  *eventsIn(chunk: Buffer): Generator<Buffer, void> {
     const fragment = chunk.subarray(0, this.#left);
     this.#left -= fragment.length;
     if (fragment.length > 0) yield fragment;
@@ -268,7 +268,7 @@ export interface LogHeader {
 
 /** @returns undefined if the file's first two events are incomplete */
 export function logHeader(start: Buffer): LogHeader | undefined {
-  const [first, list] = new EventSplitter().split(start.subarray(MAGIC.length));
+  const [first, list] = new EventSplitter().eventsIn(start.subarray(MAGIC.length));
   if (first === undefined || list?.readUInt8(4) !== GTID_LIST) return undefined;
   const format = Buffer.from(first);
   format.writeUInt8(format.readUInt8(17) & ~IN_USE, 17);

@@ -115,14 +115,11 @@ export async function* readTransactions(
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
   for await (const chunk of readChunks(path, start, end)) {
     onChunk?.(chunk.length);
-    for (const event of splitter.split(chunk)) {
-      const isWhole = tracker.isBetweenEvents;
-      const found = tracker.add(event);
+    for (const event of splitter.eventsIn(chunk)) {
+      const found = addIntact(tracker, event);
       offset += event.length;
       if (found === undefined) continue;
       const { transaction, isLast } = found;
-      if (isLast && isWhole && endsInLostPage(event))
-        throw new CorruptLog(`the binary log is corrupt: ${transaction.gtid} ends in zeros`);
       if (transaction !== current.transaction)
         current = { transaction, start: offset - event.length, events: [] };
       if (offset - current.start > maxBytes) delete current.events;
@@ -131,6 +128,15 @@ export async function* readTransactions(
         yield { transaction, start: current.start, end: offset, events: current.events };
     }
   }
+}
+
+/** @throws CorruptLog if the event would complete a transaction, but has lost its own end */
+function addIntact(tracker: TransactionTracker, event: Buffer): ReturnType<TransactionTracker['add']> {
+  const isWhole = tracker.isBetweenEvents;
+  const found = tracker.add(event);
+  if (found?.isLast === true && isWhole && endsInLostPage(event))
+    throw new CorruptLog(`the binary log is corrupt: ${found.transaction.gtid} ends in zeros`);
+  return found;
 }
 
 /** Reads up to `end`, or to the end that the file has when this begins. */

@@ -71,10 +71,9 @@ test('a scan continues at any position, across files and crashes, and stops at i
     maxLength: 4,
   });
   // The zeros may also begin within the commit of the transaction that was cut off.
-  const tornBytes = fc.nat(transaction(1, 'torn').length - 5);
-  const zeroBytes = fc.constantFrom(0, 10, 5_000);
+  const ends = fc.tuple(fc.nat(transaction(1, 'torn').length - 5), fc.constantFrom(0, 10, 5_000));
   await fc.assert(
-    fc.property(files, tornBytes, zeroBytes, fc.nat(), fc.nat(), async (rows, torn, zeros, one, other) => {
+    fc.property(files, ends, fc.nat(), fc.nat(), async (rows, [torn, zeros], one, other) => {
       const all = rows.flat();
       const [from = 0, to = 0] = [one, other].map((n) => n % (all.length + 1)).toSorted((a, b) => a - b);
       const data = dataWith(rows, torn, zeros);
