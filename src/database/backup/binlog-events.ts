@@ -9,7 +9,7 @@ import { erasureIn, type Erasure } from '../erasure.ts';
 import { entryTable } from '../ledger-tables.ts';
 
 export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
-const HEADER_BYTES = 19;
+export const HEADER_BYTES = 19;
 const CHECKSUM_BYTES = 4;
 const MAX_EVENT_BYTES = 2 ** 31 - 1;
 

@@ -9,6 +9,7 @@ import {
   CorruptLog,
   endsInLostPage,
   EventSplitter,
+  HEADER_BYTES as EVENT_HEADER_BYTES,
   logHeader,
   TransactionTracker,
   type LogHeader,
@@ -47,16 +48,26 @@ export async function noteUnloggedStart(data: string): Promise<void> {
 }
 
 /**
- * Call this for a log that is corrupt after the transaction `sequence`. A power cut leaves zeros where a log was not synced yet. The
- * server's recovery stops there too, so the next log begins with what follows that transaction.
- * @throws CorruptLog if it does not. Later reads then begin with the next log, so that the archive continues after a gap.
+ * Decides about a log that is corrupt after the transaction `sequence`. A power cut leaves zeros where a log was not synced yet. The
+ * server's recovery stops there too, so the next log begins with what follows that transaction. The last log has no such witness, so
+ * nothing but zeros may follow in it.
+ * @throws CorruptLog if transactions are missing. Later reads then begin with the next log, so that the archive continues after a gap.
  */
-export async function requireNothingLost(data: string, file: string, sequence: number): Promise<void> {
+export async function acceptTornEnd(
+  data: string,
+  file: string,
+  damage: LogDamage,
+  sequence: number,
+): Promise<void> {
   const next = (await allLogs(data)).find((name) => fileNumber(name) > fileNumber(file));
   const before = next && (await readLogHeader(join(data, next)))?.before;
-  if (before === undefined || sequenceOf(before) <= sequence) return;
-  await writeFileSafely(join(data, UNLOGGED), file);
-  throw new CorruptLog(`${file} is corrupt, and lacks transactions up to ${before}`);
+  if (before === undefined) {
+    for await (const chunk of readChunks(join(data, file), damage.rest, Infinity))
+      if (!chunk.equals(Buffer.alloc(chunk.length))) throw damage;
+  } else if (sequenceOf(before) > sequence) {
+    await writeFileSafely(join(data, UNLOGGED), file);
+    throw new CorruptLog(`${file} is corrupt, and lacks transactions up to ${before}`);
+  }
 }
 
 /**
@@ -102,9 +113,19 @@ export interface ReadOptions {
   readonly onChunk?: ((bytes: number) => void) | undefined;
 }
 
+export class LogDamage extends CorruptLog {
+  /** An offset after the first damaged bytes, and before the end of the next transaction. */
+  readonly rest: number;
+
+  constructor(cause: CorruptLog, rest: number) {
+    super(cause.message);
+    this.rest = rest;
+  }
+}
+
 /**
  * Yields the complete transactions between two offsets of a file, except local ones.
- * @throws CorruptLog after those that precede the damage
+ * @throws LogDamage after those that precede it
  */
 export async function* readTransactions(
   path: string,
@@ -113,11 +134,10 @@ export async function* readTransactions(
   const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
   let offset = start;
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
-  for await (const chunk of readChunks(path, start, end)) {
-    onChunk?.(chunk.length);
+  function* transactionsIn(chunk: Buffer): Generator<StoredTransaction, void> {
     for (const event of splitter.eventsIn(chunk)) {
-      const found = addIntact(tracker, event);
       offset += event.length;
+      const found = addIntact(tracker, event);
       if (found === undefined) continue;
       const { transaction, isLast } = found;
       if (transaction !== current.transaction)
@@ -127,6 +147,15 @@ export async function* readTransactions(
       if (isLast && !transaction.isLocal)
         yield { transaction, start: current.start, end: offset, events: current.events };
     }
+  }
+  try {
+    for await (const chunk of readChunks(path, start, end)) {
+      onChunk?.(chunk.length);
+      // `yield*` would await each one once more.
+      for (const stored of transactionsIn(chunk)) yield stored;
+    }
+  } catch (error) {
+    throw error instanceof CorruptLog ? new LogDamage(error, offset + EVENT_HEADER_BYTES) : error;
   }
 }
 

@@ -106,6 +106,19 @@ test('zeros in place of committed transactions are never skipped, and the log th
   assert.equal((await firstPosition(data, { sequence: 9 }))?.gtid, '0-1-4');
 });
 
+test('damage in the last log is not taken for its end while anything but zeros follows', async () => {
+  const data = dataWith([['a', 'b', 'c']]);
+  const position = (await lastPosition(data, { sequence: 1 })) ?? assert.fail();
+  const cursor = (await locate(data, position)) ?? assert.fail();
+  const path = join(data, cursor.file);
+  const [whole, end] = [readFileSync(path), cursor.offset + transaction(2, 'b').length];
+  for (const begin of [cursor.offset, end - 6]) {
+    writeFileSync(path, Buffer.from(whole).fill(0, begin, end));
+    await assert.rejects(scan(data, position, cursor, { sequence: 9 }), /the binary log is corrupt/);
+    await assert.rejects(lastPosition(data, { sequence: 9 }), /the binary log is corrupt/);
+  }
+});
+
 test('another history with the same GTID does not continue a position', async () => {
   const position = (await lastPosition(dataWith([['a', 'b']]), { sequence: 2 })) ?? assert.fail();
   assert.equal((await locate(dataWith([['a'], ['b', 'c']]), position))?.file, 'binlog.000002');

@@ -6,20 +6,14 @@ import { join } from 'node:path';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { journalTable } from '../migration-hold.ts';
 import { sequenceOf } from '../replication/gtid.ts';
+import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
 import {
-  changesTable,
-  CorruptLog,
-  erasuresOf,
-  isHousekeeping,
-  MAGIC,
-  type Transaction,
-} from './binlog-events.ts';
-import {
+  acceptTornEnd,
   continuousLogs,
   fileNumber,
+  LogDamage,
   readLogHeader,
   readTransactions,
-  requireNothingLost,
   type ReadOptions,
   type StoredTransaction,
 } from './binlog-files.ts';
@@ -140,9 +134,9 @@ async function* untilTornEnd(
       yield stored;
     }
   } catch (error) {
-    if (!(error instanceof CorruptLog) || options.end !== Infinity) throw error;
+    if (!(error instanceof LogDamage) || options.end !== Infinity) throw error;
     const before = (await readLogHeader(path))?.before ?? '';
-    await requireNothingLost(data, file, Math.max(last, sequenceOf(before)));
+    await acceptTornEnd(data, file, error, Math.max(last, sequenceOf(before)));
   }
 }
 
