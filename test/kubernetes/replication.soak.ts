@@ -263,4 +263,22 @@ describe('the example, which retries nothing', () => {
 
   it('fails no request while its passwords are rotated', (t) =>
     failsNoRequest(t, () => cli.must('database', 'rotate')));
+
+  async function becomeSingle(): Promise<void> {
+    const old = await servers();
+    await app.apply(({ database }) => {
+      database['topology'] = 'single';
+      delete database['instances'];
+    });
+    await untilReplaced(old.slice(0, 1));
+  }
+
+  it('fails no request in a change from replication to a single server', (t) =>
+    failsNoRequest(t, becomeSingle));
+
+  it('fails no request in a change from Galera to a single server', async (t) => {
+    await app.apply(({ database }) => void Object.assign(database, { ...REPLICATION, topology: 'galera' }));
+    await app.quiet(2 * READY_WITHIN);
+    await failsNoRequest(t, becomeSingle);
+  });
 });

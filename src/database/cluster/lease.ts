@@ -49,6 +49,11 @@ const leaseSchema = z.object({
    */
   alone: z.boolean().default(false),
   /**
+   * The controller is about to stop the other members for a change to a single server. A replicating primary then commits alone,
+   * because its writes would wait for them until its own restart.
+   */
+  becomesSingle: z.boolean().default(false),
+  /**
    * A lower bound for the acknowledged writes: a GTID, or `UUID:SEQNO` on Galera. It is null until a primary records
    * it.
    */
@@ -123,6 +128,7 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
   const cleared = {
     standby: null,
     wanted: null,
+    becomesSingle: false,
     blocked: null,
     disputed: false,
     lag: 0,

@@ -117,9 +117,11 @@ export class PrimaryRole {
     const waiting = await acknowledgements(running.session);
     this.#pace.noteWrites(waiting.total);
     this.#releaseStuckWrites(waiting, now);
-    if (lease.standby === null) {
+    if (lease.becomesSingle) await this.#leaveReplicas(lease, waiting, running);
+    else if (lease.standby === null) {
       await this.#chooseStandby(lease, running);
-      await this.#writeAlone(lease, waiting, running);
+      if (this.#deps.writesAlone && !lease.alone && this.#isStuck(waiting))
+        await this.#writeAlone(lease, running);
     } else if (await this.#isStandbyFailing(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
     else if (await this.#hasBetterStandby(lease)) await this.#dismiss(lease, running, 'its data differs');
@@ -302,19 +304,24 @@ export class PrimaryRole {
     this.#hasLockedOut = false;
   }
 
-  /**
-   * Turns semi-synchronous replication off if writes are stuck and the settings allow it. No standby is named, so no
-   * failover can lose these writes.
-   */
-  async #writeAlone(
+  #isStuck({ waiting }: Acknowledgements): boolean {
+    return waiting > 0 && this.#deps.clock() - this.#progressedAt > this.#limit('alone');
+  }
+
+  /** Takes the next step towards commits that wait for no replica, before a change to a single server. */
+  async #leaveReplicas(
     lease: DatabaseLease,
     { waiting }: Acknowledgements,
-    { session }: RunningServer,
+    running: RunningServer,
   ): Promise<void> {
-    const { keeper, writesAlone, clock, log } = this.#deps;
-    const isStuck = waiting > 0 && clock() - this.#progressedAt > this.#limit('alone');
-    if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
-    if (!(await keeper.change({ alone: true }, lease))) return;
+    if (lease.standby !== null) await this.#dismiss(lease, running, 'the database becomes a single server');
+    else if (!lease.alone || waiting > 0) await this.#writeAlone(lease, running);
+  }
+
+  /** Turns semi-synchronous replication off. No standby is named, so no failover can lose these writes. */
+  async #writeAlone(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
+    const { keeper, log } = this.#deps;
+    if (keeper.hasStandby || !(await keeper.change({ alone: true }, lease))) return;
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     log('no replica acknowledges writes: continuing without semi-synchronous replication', 'warn');
   }

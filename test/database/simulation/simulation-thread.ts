@@ -23,6 +23,7 @@ const SCENARIOS = {
   'unheard switchover': simulateRace('switchOverUnheard'),
   'harmless events': simulateRace('passHarmlessEvents'),
   'overtaken clone': simulateOvertakenClone,
+  'abandoned change to single': simulateRace('abandonChangeToSingle'),
   'replication power cuts': simulatePowerCuts,
   'Galera power cuts': simulateGalera,
   'topology changes': simulateTopologyChanges,

@@ -81,6 +81,12 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     assert.deepEqual(failed?.wrong, undefined);
   });
 
+  it('writes go on without the replicas in a change to a single server, and none is lost if it is taken back', async () => {
+    const count = inSoak(100, 4);
+    const { failed } = await simulated({ scenario: 'abandoned change to single', firstSeed: 1, count });
+    assert.deepEqual(failed?.wrong, undefined);
+  });
+
   it('a standby that was replaced while it applied its relay log does not take over', async () => {
     const { failed } = await simulated({ scenario: 'outdated claim', firstSeed: 1, count: 3 });
     assert.deepEqual(failed?.wrong, undefined);

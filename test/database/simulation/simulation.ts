@@ -34,6 +34,7 @@ export type Scenario =
   | 'unheard switchover'
   | 'harmless events'
   | 'overtaken clone'
+  | 'abandoned change to single'
   | 'replication power cuts'
   | 'Galera power cuts'
   | 'topology changes'
@@ -69,7 +70,8 @@ export function simulateRace(
     | 'overtakeSwitchover'
     | 'failOverUnheard'
     | 'switchOverUnheard'
-    | 'passHarmlessEvents',
+    | 'passHarmlessEvents'
+    | 'abandonChangeToSingle',
 ): (seed: number) => Promise<Outcome> {
   return async (seed) => {
     using time = new VirtualTime();
@@ -280,6 +282,30 @@ class Simulation {
       await this.#settle();
     }
     wrong.push(...proxy.errors);
+  }
+
+  /** The replicas go away for a change to a single server. Then the primary may crash, and the change is taken back. */
+  async abandonChangeToSingle(): Promise<void> {
+    const [{ primary, standby, third }, store, clients] = [this.#roles(), this.#lease, this.#clients];
+    store.change({ becomesSingle: true });
+    await this.#pass(200 * this.#random.next());
+    for (const other of [standby, third]) {
+      this.#cut.add(pairOf(primary.number, other.number));
+      store.unreached.add(other.number);
+    }
+    await this.#pass(500);
+    const { acknowledged } = clients;
+    await this.#pass(1_000);
+    if (clients.acknowledged === acknowledged) clients.wrong.push('the writes wait for a replica');
+    if (this.#random.next() < 0.5) primary.server?.kill();
+    store.unreached.clear();
+    this.#cut.clear();
+    await this.#pass(3_000);
+    store.change({ becomesSingle: false });
+    await this.#settle();
+    // The standby has every write again.
+    this.#roles().primary.server?.kill();
+    await this.#pass(3_000);
   }
 
   async #settle(): Promise<void> {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeClient } from '../../../kube/kube-client.ts';
+import { NO_LEASE } from '../../../database/cluster/lease.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';
 import type { Manifest } from '../objects/manifest.ts';
@@ -18,23 +19,42 @@ function setOf({ replicas, type }: SetFacts): Manifest {
 }
 
 /** Returns the writes that precede applying the next StatefulSet. */
-async function doneTo(live: SetFacts, next: SetFacts): Promise<readonly string[]> {
+async function doneTo(live: SetFacts, next: SetFacts, leaseVersion = 0): Promise<readonly string[]> {
   const done: string[] = [];
+  const mapOf = (version: number) => ({
+    metadata: {},
+    data: { lease: JSON.stringify({ ...NO_LEASE, version }) },
+  });
   const client = {
-    mergePatch: async (_type: unknown, _ref: unknown, { spec }: { readonly spec: object }) =>
-      void done.push(`change ${JSON.stringify(spec)}`),
+    list: async () => ({ items: [mapOf(leaseVersion)] }),
+    mergePatch: async (
+      _type: unknown,
+      _ref: unknown,
+      { spec, data }: { spec: object; data?: { lease: string } },
+    ) =>
+      void done.push(
+        data ? `becomesSingle ${JSON.parse(data.lease).becomesSingle}` : `change ${JSON.stringify(spec)}`,
+      ),
     remove: async (_type: unknown, _ref: unknown, { propagation }: { readonly propagation: string }) =>
       void done.push(`remove ${propagation}`),
   } as unknown as KubeClient;
   const object = { metadata: { namespace: 'shop', name: 'shop' } } as AppObject;
-  const writes = new DatabaseWrites({ client, object, view: {} as ClusterView });
-  assert.equal(await writes.replace(setOf(next), setOf(live)), done.length > 0);
+  const writes = new DatabaseWrites({
+    client,
+    object,
+    view: { get: () => mapOf(0) } as unknown as ClusterView,
+  });
+  assert.equal(await writes.replace(setOf(next), setOf(live)), done.length > 0 || leaseVersion > 0);
   return done;
 }
 
 test('on a change to a single server the others stop first, and that one is left running', async () => {
   const single = { replicas: 1 };
-  assert.deepEqual(await doneTo({ replicas: 3, type: 'OnDelete' }, single), ['change {"replicas":1}']);
+  assert.deepEqual(await doneTo({ replicas: 3, type: 'OnDelete' }, single), [
+    'becomesSingle true',
+    'change {"replicas":1}',
+  ]);
+  assert.deepEqual(await doneTo({ replicas: 3, type: 'OnDelete' }, single, 1), [], 'the lease has changed');
   assert.deepEqual(await doneTo({ replicas: 1, type: 'OnDelete' }, single), ['remove Orphan']);
 });
 

@@ -80,16 +80,18 @@ export class DatabaseWrites {
       await client.create(withGeneration(job, object));
   }
 
-  async #changeLease(change: LeaseChange): Promise<void> {
+  /** @returns false if a member has changed the lease first */
+  async #changeLease(change: LeaseChange): Promise<boolean> {
     const { client, view } = this.#input;
     const lease = leaseOf(view, this.#ref);
     const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
     const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
-    if (lease !== undefined) await store.change(lease, change, limit);
+    return lease === undefined || (await store.change(lease, change, limit)).isDone;
   }
 
   /** Scales down first, so that the server that remains is not changed while the others are still running. */
   async #scaleDown(live: KubeObject, replicas: number): Promise<void> {
+    if (replicas === 1 && !(await this.#changeLease({ becomesSingle: true }))) return;
     const patch = { metadata: versionOf(live), spec: { replicas } };
     await this.#input.client.mergePatch(RESOURCE_TYPES.StatefulSet, live.metadata, patch);
   }

@@ -195,19 +195,19 @@ function memberCountIn(spec: Pod['spec'] | undefined): number {
   return (JSON.parse(variableIn(spec, MEMBERS_VARIABLE) ?? '[]') as unknown[]).length;
 }
 
-/** Returns what the controller has to write to the lease: a switchover away from a removed server, or the list of members. */
+/**
+ * Returns what the controller has to write to the lease: a switchover away from a removed server, that a change to a single server
+ * was taken back, or the list of members.
+ */
 export function leaseUpdate(app: App, view: ClusterView, ref: AppRef): LeaseChange | undefined {
   const { successor } = verdictOf(app, view, ref);
   if (successor !== undefined) return { wanted: successor };
   const lease = leaseOf(view, ref);
   const { set, pods } = membersIn(app, view, ref);
+  if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
+  if (lease.becomesSingle) return { becomesSingle: false };
   // The members must not wait for a server that the StatefulSet has not been asked for yet.
-  if (
-    !hasSeveralServers(app.database) ||
-    lease === undefined ||
-    set?.spec.replicas !== app.database.instances
-  )
-    return undefined;
+  if (set?.spec.replicas !== app.database.instances) return undefined;
   const running = {
     startedWith: pods.flatMap((pod) => startedWith(pod, set) ?? []),
     hasSurplus: presentMembers(view, ref).length > pods.length,

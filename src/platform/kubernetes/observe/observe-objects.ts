@@ -107,7 +107,7 @@ function outdatedMembers({ view, desired, ...ref }: ObjectsInput): ObjectObserva
   if (successor !== undefined)
     return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
   if (leaseUpdate(desired.app, view, ref) !== undefined)
-    return [{ ...lease, state: 'different', difference: 'the list of members has changed' }];
+    return [{ ...lease, state: 'different', difference: 'the members have changed' }];
   const next = memberToRestart(desired.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }
