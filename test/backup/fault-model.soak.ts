@@ -78,6 +78,33 @@ test('the archive continues without a gap after a power cut has left zeros at th
   assert.equal((await json<{ windows: unknown[] }>(app, 'backup', 'list')).windows.length, 1);
 });
 
+test('zeros in place of writes that are not archived yet cause a gap, and a new base backup has those writes', async () => {
+  await using s3 = await S3Server.start();
+  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
+  await start(app);
+  await order(app, 1);
+  await mark(app);
+  s3.behaviour = 'frozen';
+  const { data } = serverPaths(join(app.path, '.holdfast/database'));
+  const log = join(data, (await continuousLogs(data)).at(-1) ?? assert.fail());
+  const archived = statSync(log).size;
+  await order(app, 2);
+  await app.killAll();
+  // The server's recovery would undo a write that its log lacks, so the damage comes after that.
+  await must(app, 'up', '--detach');
+  await app.killAll();
+  writeFileSync(log, readFileSync(log).fill(0, archived));
+  s3.behaviour = 'correct';
+  await must(app, 'up', '--detach');
+  await until(
+    'there is a base backup after the gap',
+    async () => (await json<{ windows: unknown[] }>(app, 'backup', 'list')).windows.length === 2,
+  );
+  await order(app, 3);
+  await must(app, 'restore', '--to', await mark(app), '--table', 'orders');
+  assert.equal(await idsIn(app, 'orders_restored'), '1,2,3');
+});
+
 test('a restore reads few of the later entries, and still counts their writes and repeats their erasures', async () => {
   await using s3 = await S3Server.start();
   await using app = await createShop({
