@@ -8,7 +8,7 @@ import { connect, disconnect, reasonOf } from './connection/connect.ts';
 import { Journal } from './journal/journal.ts';
 import { holderElsewhere } from './locks/lease.ts';
 import { lockHolder } from './locks/server-lock.ts';
-import type { MigrationSet } from './files/migration-set.ts';
+import { isRepeatableVersion, type MigrationSet } from './files/migration-set.ts';
 import { fileStatuses, type FileState, type FileStatus } from './plan.ts';
 import { firstRunBlockers } from './adopt/first-run-blockers.ts';
 
@@ -49,6 +49,8 @@ export async function migrationStatus(options: {
   readonly signal?: AbortSignal;
   /** Reports only on what this set's instances need, so a contract migration may still be pending. */
   readonly forInstances?: boolean;
+  /** A later set is active, and has left the code of these instances unchanged. */
+  readonly isSuperseded?: boolean;
 }): Promise<MigrationStatus> {
   const target = await connect(options.url, options.signal);
   try {
@@ -56,7 +58,8 @@ export async function migrationStatus(options: {
     const rows = await new Journal(connection, database).rows();
     const all = fileStatuses(options.set, rows);
     const [obstacle] = await firstRunBlockers(target, options.set, rows);
-    const files = options.forInstances === true ? all.filter(isNeeded) : all;
+    const needed = options.forInstances === true ? all.filter(isNeeded) : all;
+    const files = options.isSuperseded === true ? needed.filter(isNeededIfSuperseded) : needed;
     const isRunning =
       (await lockHolder(connection, database)) !== undefined ||
       (await holderElsewhere(connection, database)) !== undefined;
@@ -74,6 +77,14 @@ export async function migrationStatus(options: {
 /** Instances also work before the contract migration is applied. A mismatch with the journal is always reported. */
 function isNeeded({ phase, state }: FileStatus): boolean {
   return phase !== 'contract' || state === 'changed' || state === 'missing';
+}
+
+/**
+ * The later set has been checked against the journal, and may have added a contract, edited a repeatable file or repaired a checksum. Only
+ * a schema that is older than the superseded set, as after a restore, is still a reason to wait.
+ */
+function isNeededIfSuperseded({ version, state }: FileStatus): boolean {
+  return state !== 'changed' && state !== 'missing' && !isRepeatableVersion(version);
 }
 
 /** Returns the state of the whole set. `isRunning` means that a migrator holds the lock. */

@@ -20,6 +20,8 @@ export interface MigrationWait {
   readonly waiting: ReportWait;
   /** Keeps waiting after a migration has failed, so that the waiter need not restart once it is fixed. */
   readonly throughFailures?: boolean;
+  /** See `migrationStatus`. */
+  readonly isSuperseded?: boolean;
 }
 
 /** The result of one poll of the journal. */
@@ -60,10 +62,10 @@ export function waitVerdict(status: MigrationStatus): WaitVerdict {
  * @throws MigrationRefused if the database can never match the set
  */
 export async function waitForMigrations(input: MigrationWait): Promise<void> {
-  const { url, set, throughFailures = false, waiting, ...wait } = input;
+  const { url, set, throughFailures = false, isSuperseded = false, waiting, ...wait } = input;
   let seenFailing: string | undefined;
   const poll = async (signal: AbortSignal): Promise<string | undefined> => {
-    const verdict = await pollOnce({ url, set, signal });
+    const verdict = await pollOnce({ url, set, isSuperseded, signal });
     if (verdict.kind !== 'failed') seenFailing = undefined;
     switch (verdict.kind) {
       case 'done':
@@ -104,6 +106,7 @@ function reportingFailuresOnce(waiting: ReportWait): ReportWait {
 async function pollOnce(options: {
   url: string;
   set: MigrationSet;
+  isSuperseded: boolean;
   signal: AbortSignal;
 }): Promise<WaitVerdict> {
   const signal = AbortSignal.any([options.signal, AbortSignal.timeout(pollTimeoutMs)]);

@@ -185,6 +185,15 @@ describe('migrations on a cluster', () => {
     );
   });
 
+  it('replaces a pod of a service that the release with the contract has not changed', async () => {
+    const old = await namesOf(app, 'login');
+    await app.kubectl('delete', 'pod', old[0] ?? '');
+    await app.until('its replacement is ready', READY_WITHIN, async () =>
+      (await app.pods('login')).some((pod) => isReady(pod) && !old.includes(pod.metadata.name)),
+    );
+    await app.ready();
+  });
+
   it('applies each once when its pod is evicted in the middle', async () => {
     await using load = await startLoad(await app.url(), crew(0, 40));
     await interrupted({ name: 'evicted', file: 'V9__slow.sql', mark: '!' }, async ({ metadata }) => {

@@ -87,6 +87,25 @@ test('a version from before an applied contract migration is refused by both run
     await assert.rejects(run(before, { phase: 'expand' }), isClosed);
   }));
 
+test('instances that a later release has left unchanged wait only for their own versions', () =>
+  withDatabase(server, async ({ run, serviceUrl }) => {
+    const view = (value: number) => ({ 'R__view.sql': `CREATE OR REPLACE VIEW v AS SELECT ${value} AS n;` });
+    const wait = (files: Record<string, string>): Promise<void> =>
+      waitForMigrations({
+        url: serviceUrl,
+        set: setOf(files),
+        isSuperseded: true,
+        timeoutMs: 10_000,
+        signal: AbortSignal.timeout(20_000),
+        waiting: (missing) => assert.fail(`waits: ${missing}`),
+      });
+    await assert.rejects(wait(old), /waits: 0 of \d migrations are applied/);
+    await run(setOf({ ...old, ...view(1) }));
+    await run(setOf({ ...release, ...view(2) }));
+    await wait({ ...old, ...view(1) });
+    await wait(Object.fromEntries(Object.keys(old).map((name) => [name, 'DO 1;'])));
+  }));
+
 test('a file after a pending contract migration is refused, and nothing of the set is applied', () =>
   withDatabase(server, async ({ run, rows }) => {
     await run(setOf(old));

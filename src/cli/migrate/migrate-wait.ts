@@ -5,6 +5,7 @@
 import { durationOf } from '../duration-option.ts';
 import type { ReportWait } from '../../database/wait.ts';
 import { readMigrations } from '../../migration/files/source.ts';
+import { isSupersededIn } from '../../migration/set-variables.ts';
 import { waitForMigrations } from '../../migration/wait.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
@@ -30,7 +31,8 @@ export async function migrateWait(
   const waiting = reportWait(context);
   return endingClearly(context, async () => {
     const set = await readMigrations(folder);
-    await waitForMigrations({ url, set, timeoutMs, signal, waiting, throughFailures });
+    const isSuperseded = isSupersededIn(context.env);
+    await waitForMigrations({ url, set, timeoutMs, signal, waiting, throughFailures, isSuperseded });
     const needed = set.files.filter(({ phase }) => phase !== 'contract').length;
     const aside = needed === set.files.length ? '' : ', contracts aside';
     if (options.json === true) printJson(context, { state: 'applied', applied: needed });

@@ -331,6 +331,7 @@ export class ClusterPlatform {
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
       isActive: memory?.data?.['inForce'] !== undefined && replicaIn(memory) === undefined,
+      activeFiles: this.#input.active && migrationSource(this.#input.active),
       controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),
       secret: (name) => view.get<Secret>('Secret', { namespace, name }) ?? userSecrets.get(name),

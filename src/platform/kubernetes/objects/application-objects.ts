@@ -59,6 +59,8 @@ export interface RenderContext extends PolicyContext {
    * Whether a spec has ever become active, which means that the migrations that the pods wait for have been applied.
    */
   readonly isActive: boolean;
+  /** The migration files of the active release. */
+  readonly activeFiles?: MigrationFiles | undefined;
   /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
   readonly serving?: Serving;

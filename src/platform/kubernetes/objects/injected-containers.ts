@@ -4,8 +4,11 @@
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
 import { hasDatabaseAccount } from '../../../app/service-access.ts';
+import { SET_VARIABLES } from '../../../migration/set-variables.ts';
 import { CONTAINER_SECURITY, OWN_SECURITY, ownResources, type Images } from './container-settings.ts';
-import { databaseUrl } from './service-environment.ts';
+import { digest } from './manifest.ts';
+import { namesOf } from './names.ts';
+import { ACTIVE_SET_KEY, databaseUrl } from './service-environment.ts';
 import { instanceSidecar, type PodAddition } from './sidecar.ts';
 
 /** The location of the migration files. */
@@ -90,7 +93,12 @@ export const SCRATCH_VOLUME: Volume = { name: 'scratch', emptyDir: {} };
 
 function waitForMigrations(app: App, service: Service, images: Images, files: MigrationFiles): PodAddition {
   const source = migrationFiles(files, images.pullPolicy);
-  const env = [databaseUrl(app, service.name)];
+  const active = { name: namesOf(app.name).urls, key: ACTIVE_SET_KEY, optional: true };
+  const env = [
+    databaseUrl(app, service.name),
+    { name: SET_VARIABLES.own, value: digest(files) },
+    { name: SET_VARIABLES.active, valueFrom: { secretKeyRef: active } },
+  ];
   return {
     initContainers: [
       ...source.initContainers,

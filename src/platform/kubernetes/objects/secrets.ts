@@ -23,9 +23,11 @@ import { eraseToken } from '../../../ledger/erase-token.ts';
 import { SecretIsMissing } from '../../platform.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
-import { manifest, type DesiredObject } from './manifest.ts';
+import type { MigrationFiles } from './injected-containers.ts';
+import { digest, manifest, type DesiredObject } from './manifest.ts';
 import { databaseServers, labelsOf, namesOf, PORTS, writePort } from './names.ts';
 import {
+  ACTIVE_SET_KEY,
   generatedValues,
   LEDGER_URL_KEYS,
   MIGRATOR_KEY,
@@ -51,6 +53,8 @@ export interface SecretsInput {
   readonly members: readonly string[];
   /** A single server has only one port, and must stay reachable while a change of its topology is being checked. */
   readonly isSingleServer?: boolean;
+  /** The migration files of the active release. */
+  readonly activeFiles?: MigrationFiles | undefined;
 }
 
 /** Plain-text values by key. */
@@ -69,7 +73,14 @@ export function secretObjects(input: SecretsInput): DesiredObject[] {
     ...(own ? [secretOf(input, names.database, passwords, input.deleteData)] : []),
     ...(app.database === undefined
       ? []
-      : [secretOf(input, names.urls, { ...databaseUrls(input, passwords), ...replicaUrls(app) }, true)]),
+      : [
+          secretOf(
+            input,
+            names.urls,
+            { ...databaseUrls(input, passwords), ...replicaUrls(app), ...activeSet(input) },
+            true,
+          ),
+        ]),
     ...(Object.keys(generated).length === 0
       ? []
       : [secretOf(input, names.generated, generated, input.deleteData)]),
@@ -236,6 +247,11 @@ function replicaUrls({ database }: App): Values {
     `database.replicas: \`${replicas.kind}\` is for a machine; on a cluster put the URLs into a Secret and write ` +
       '{ secret: NAME, key: KEY }',
   );
+}
+
+/** See set-variables.ts. A variable from a Secret can change without a new pod template. */
+function activeSet({ activeFiles }: SecretsInput): Values {
+  return activeFiles === undefined ? {} : { [ACTIVE_SET_KEY]: digest(activeFiles) };
 }
 
 function kept({ secret, random }: SecretsInput, name: string, key: string, bytes: number): string {

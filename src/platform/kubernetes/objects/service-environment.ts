@@ -28,6 +28,7 @@ import { PROXY_HOST } from './sql-proxy-settings.ts';
  */
 export const MIGRATOR_KEY = 'migrator';
 export const REPLICAS_KEY = 'migrator.replicas';
+export const ACTIVE_SET_KEY = 'migrator.set';
 
 /** Returns the key of an account's DATABASE_READ_URL. */
 export function readKey(account: string): string {

@@ -1,0 +1,14 @@
+/**
+ * A pod keeps the migration files of the release that last changed its service. These variables identify them and those of the active
+ * release, so that its init container knows when a later set has superseded them.
+ */
+export const SET_VARIABLES = {
+  own: 'HOLDFAST_MIGRATION_SET',
+  active: 'HOLDFAST_ACTIVE_MIGRATION_SET',
+} as const;
+
+/** No set is active before the first migrations have succeeded. */
+export function isSupersededIn(env: Readonly<Record<string, string | undefined>>): boolean {
+  const [own, active] = [env[SET_VARIABLES.own], env[SET_VARIABLES.active]];
+  return active !== undefined && active !== own;
+}
