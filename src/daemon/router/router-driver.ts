@@ -2,6 +2,7 @@
  * The reconcile loop of one router on Kubernetes. Each iteration reads the published state, queries HAProxy, and
  * executes the plan. It is level-based, so a failed iteration loses nothing. If HAProxy dies, it is restarted.
  */
+import { unreachableEnds } from '../../base/unreachable-hosts.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
@@ -18,7 +19,6 @@ import type { Log } from '../../base/log.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointTracker, type HaproxyFacts } from './endpoint-tracker.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
-import { unreachableHosts } from './unreachable-hosts.ts';
 import { waitForPeers } from './wait-for-peers.ts';
 import { RouterStepExecutor } from './step-executor.ts';
 import {
@@ -31,6 +31,9 @@ import {
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
 import { StaleEntrySweeper } from './stale-entries.ts';
+
+/** A server is unreachable after this many retransmission timeouts, which take 3 s. */
+const SILENT_TIMEOUTS = 4;
 
 /** The interval between iterations when nothing happens, in ms. */
 const IDLE_INTERVAL_MS = 1_000;
@@ -333,7 +336,8 @@ async function observeRunning(
     ]);
     const freed = await freedIn(observed, pins, signal);
     // The kernel's connection table may be long, so it is only read when a server is suspect.
-    const silent = downWithRequests(observed).length === 0 ? new Set<string>() : await unreachableHosts();
+    const ends = downWithRequests(observed).length === 0 ? [] : await unreachableEnds(SILENT_TIMEOUTS);
+    const silent = new Set(ends.map(({ host }) => host));
     return { ...observed, peers, freed, released, silent };
   } catch (error) {
     if (error instanceof RouterUnreachable) return undefined;

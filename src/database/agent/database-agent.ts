@@ -51,7 +51,8 @@ import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { AgentState } from './agent-state.ts';
 import { asOwner, lockFolder, makeFolder } from './data-volume.ts';
-import { runMemberProxy } from './member-proxy.ts';
+import { closeLostClients } from './lost-clients.ts';
+import { memberProxySocket, runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
 import { singleServerFeed, type NewsFeed } from '../proxy/routing/news-feed.ts';
 
@@ -217,6 +218,7 @@ export class DatabaseAgent {
     const proxy = this.#runProxy(over.signal).catch((error: unknown) =>
       this.#deps.log(messageOf(error), 'error'),
     );
+    void this.#watchClients(server, over.signal);
     try {
       await selectSeries(folder);
       await this.#checkSeries();
@@ -274,6 +276,13 @@ export class DatabaseAgent {
       currentMembers,
     };
     await runMemberProxy({ ...membership, ...addresses, folder, searchPath, log }, signal);
+  }
+
+  async #watchClients(server: ServerSupervisor, signal: AbortSignal): Promise<void> {
+    const { settings, log } = this.#deps;
+    if (listening(settings).bindAddress === undefined) return;
+    const proxySocket = settings.membership?.proxy && memberProxySocket(settings.scratchFolder);
+    await closeLostClients({ query: (sql) => server.query(sql), proxySocket, log }, signal);
   }
 
   /** Returns the server as backups see it, or undefined if the database is not backed up. */

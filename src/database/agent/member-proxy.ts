@@ -35,11 +35,15 @@ export interface MemberProxyOptions extends Pick<
   readonly log: Log;
 }
 
+export function memberProxySocket(folder: string): string {
+  return join(folder, 'proxy.sock');
+}
+
 /** Runs until the signal is aborted. */
 export async function runMemberProxy(deps: MemberProxyOptions, signal: AbortSignal): Promise<void> {
   const { folder, searchPath, log } = deps;
   const file = join(folder, 'proxy.cfg');
-  const socket = join(folder, 'proxy.sock');
+  const socket = memberProxySocket(folder);
   await writeProxyFiles(file, { ...deps, socket });
   while (!signal.aborted) {
     const over = new AbortController();

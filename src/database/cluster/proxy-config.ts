@@ -106,6 +106,10 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  mode tcp',
     '  option redispatch 1',
     '  option clitcpka',
+    // A client on a lost node must release its locks, as at the server itself.
+    '  clitcpka-idle 5s',
+    '  clitcpka-intvl 1s',
+    '  clitcpka-cnt 5',
     '  option srvtcpka',
     '  retries 3',
     '  timeout connect 1s',

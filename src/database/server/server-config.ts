@@ -94,6 +94,9 @@ const certificateLines = ['ca', 'cert', 'key']
   .map((part) => `\nssl-${part} = ../${GROUP_CERTIFICATE}`)
   .join('');
 
+/** A client on a lost node must not keep its locks for the kernel's two hours. See also lost-clients.ts. */
+const KEEPALIVE_LINES = 'tcp-keepalive-time = 5\ntcp-keepalive-interval = 1\ntcp-keepalive-probes = 5\n';
+
 /** Returns the paths for a server in `folder`, whose option and account files are in `scratch`. */
 export function serverPaths(folder: string, scratch = folder): ServerPaths {
   return {
@@ -176,7 +179,7 @@ init-file = ${value(paths.accounts)}
 ${temporary}bind-address = ${options.bindAddress ?? '127.0.0.1'}
 port = ${options.port}
 skip-name-resolve
-${tls}
+${options.bindAddress === undefined ? '' : KEEPALIVE_LINES}${tls}
 # The value that accountsSql() is written for.
 sql-mode = ${SQL_MODE}
 character-set-server = utf8mb4

@@ -14,6 +14,7 @@ const SINGLE: ServerConfigOptions = {
   memory: 2 ** 35,
   runsAsRoot: false,
   temporary: 't',
+  bindAddress: '*',
   isArchived: true,
   startsFenced: true,
   formerDefaults: formerDefaults('/f', '11.8.3'),
