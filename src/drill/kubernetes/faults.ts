@@ -27,7 +27,7 @@ import { registerUndo, withUndo } from '../faults/undo.ts';
 import { badRelease } from './bad-release.ts';
 import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
 import { injectInto, killContainer, killLeader, type KilledContainer } from './kill-container.ts';
-import { loseNode } from './lose-node.ts';
+import { loseNode, untilQuickFailover } from './lose-node.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -134,6 +134,7 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
 
 /** `act` ends when requests may no longer fail, and the fault some time later. */
 async function lostNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
+  await untilQuickFailover(drilled);
   const { node, victims, cordoned } = await nodeFor(cluster, drilled);
   let ended: Promise<string | undefined> | undefined;
   const act = (): Promise<string | undefined> => {

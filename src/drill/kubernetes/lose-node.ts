@@ -2,11 +2,14 @@
  * Imitates the loss of a node without access to it. The node is cordoned, the application's instances on it are force-deleted, and its
  * routers, ledgers and database servers are frozen. An instance cannot be frozen, because its image may have no shell.
  */
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { pollUntil } from '../../base/poll.ts';
 import { sleep } from '../../base/sleep.ts';
 import { listPods } from '../../client/kubernetes/app-pods.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { ActiveDrill } from '../faults/fault.ts';
 import { freeze, NODE_LOSS_SECONDS } from '../faults/temporary-faults.ts';
 import { leavesWithNode, PART_LABEL, type FaultTarget } from './drain-node.ts';
 import { injectInto } from './kill-container.ts';
@@ -14,6 +17,23 @@ import { injectInto } from './kill-container.ts';
 const FROZEN_SECONDS = 15;
 /** Each has a container of the same name. */
 const FROZEN_PARTS = ['router', 'ledger', 'database'];
+
+/** An overload lengthens the failover timeout for half as long as this, in ms. */
+const CALM_TIMEOUT = 60_000;
+
+/** The pods that an earlier drill has started may have lengthened the failover timeout beyond the time for failed requests. */
+export async function untilQuickFailover({
+  status,
+  lease,
+  interrupted: signal,
+}: Pick<ActiveDrill, 'status' | 'lease' | 'interrupted'>): Promise<void> {
+  if (!hasSeveralServers(status.database)) return;
+  const isQuick = async (): Promise<boolean> => {
+    const { base = 0, current = 0 } = (await lease()).timeouts ?? {};
+    return current <= Math.max(base, (NODE_LOSS_SECONDS * 1_000) / 2);
+  };
+  await pollUntil(isQuick, { interval: 500, timeout: CALM_TIMEOUT, signal });
+}
 
 export interface LostNode {
   /** Resolves when the frozen processes run again, or with a description of what went wrong. */
