@@ -98,8 +98,9 @@ describe("a lost node, with Kubernetes' stock timing", () => {
   });
 
   it('replaces nothing while the cluster is overloaded', async () => {
+    // A pod that an earlier test has replaced may still be terminating.
     const pods = async (): Promise<unknown[]> =>
-      (await loss.app.pods()).map(({ metadata }) => [metadata.uid, metadata.deletionTimestamp]);
+      (await loss.app.pods()).flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : [metadata.uid]));
     const before = await pods();
     // Every node has a database pod.
     const loops = 'for n in $(seq 30); do timeout 30 sh -c "while :; do :; done" & done; wait';
