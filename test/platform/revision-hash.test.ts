@@ -226,8 +226,8 @@ test('pods are rendered as recorded', () => {
   assert.deepEqual(Object.fromEntries(digests), {
     'StatefulSet shop-database': 'b49af83bbd0a5bb8',
     'Deployment shop-ledger': 'c769b20bf1822d89',
-    'Deployment shop-login': '67d7d18763e51549',
-    'Deployment shop-pages': 'a76ff4c9d48d49c6',
+    'Deployment shop-login': '624dc4c62c5c47af',
+    'Deployment shop-pages': 'a5d748b6ede6589d',
     'Deployment shop-router': '500ab0aad3e74893',
     'Job shop-migrate-7b5895f74709': '1e3eea2d8cf5feee',
     'Job shop-contract-7b5895f74709': 'aad5675584a3d042',
