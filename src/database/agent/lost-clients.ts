@@ -11,7 +11,7 @@ import { retransmissions, unreachableEnds } from '../../base/unreachable-hosts.t
 
 /** The interval between checks, in ms. */
 const INTERVAL = 2_000;
-/** This many retransmission timeouts take 6.2 s, by when the controller has replaced the pods of a silent node. */
+/** This many retransmission timeouts take 6.2 s, by when the controller has taken the pods of a silent node out of service. */
 const TIMEOUTS = 5;
 
 export interface LostClientsDependencies {
@@ -24,13 +24,13 @@ export interface LostClientsDependencies {
 
 /** Runs until the signal is aborted. */
 export async function closeLostClients(deps: LostClientsDependencies, signal: AbortSignal): Promise<void> {
-  let checkedAt: number | undefined;
+  let checkedCount: number | undefined;
   const check = async (): Promise<void> => {
     const count = await retransmissions();
-    if (count === checkedAt) return;
+    if (count === checkedCount) return;
     const lost = new Set((await unreachableEnds(TIMEOUTS)).map(({ host, port }) => `${host}:${port}`));
     if (lost.size > 0) await Promise.all([closeAtProxy(lost, deps), closeAtServer(lost, deps)]);
-    checkedAt = count;
+    checkedCount = count;
   };
   while (!signal.aborted) {
     await check().catch((error: unknown) =>

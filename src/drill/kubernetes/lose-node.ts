@@ -18,7 +18,7 @@ const FROZEN_SECONDS = 15;
 /** Each has a container of the same name. */
 const FROZEN_PARTS = ['router', 'ledger', 'database'];
 
-/** An overload lengthens the failover timeout for half as long as this, in ms. */
+/** How long to wait for the failover timeout to shrink, in ms. That takes 30 s after an overload. */
 const CALM_TIMEOUT = 60_000;
 
 /** The pods that an earlier drill has started may have lengthened the failover timeout beyond the time for failed requests. */
