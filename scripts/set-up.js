@@ -42,10 +42,10 @@ const TESTING = {
 /** What fetches a second MariaDB for the tests. */
 const FETCHING = { mvn: 'maven' };
 
-/** Installs what is missing. @param {{testing?: boolean}} options */
-export function setUp({ testing = false } = {}) {
+/** Installs what the product needs. The test runner installs the programs that only tests use. */
+export function setUp() {
   installPackages();
-  installPrograms(testing);
+  installPrograms(false);
 }
 
 /** The environment for programs of this repository: its own Node and tools first. */

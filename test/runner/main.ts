@@ -1,12 +1,13 @@
 /**
- * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the packages are installed. The linter and the
- * pure tests run first, and a failure there stops the run. Then every other file runs in its own sandbox, with the
- * cluster tests in parallel. With HOLDFAST_NO_SKIPS, a skipped test is a failure.
+ * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the npm packages are installed. It installs
+ * Debian's programs before any test runs. The linter and the unit tests run first, and a failure there stops the run.
+ * Then every other file runs in its own sandbox, with the cluster tests in parallel. With HOLDFAST_NO_SKIPS, a skipped
+ * test is a failure.
  */
 import { root } from '../../scripts/set-up.js';
 import { lint, together } from './jobs.ts';
 import { summary, withoutSkips, type Outcome } from './outcome.ts';
-import { prepare } from './prepare.ts';
+import { installFor, prepare } from './prepare.ts';
 import { record, recordsFile } from './records.ts';
 import { runFiles, runJobs, untilInterrupted } from './run-files.ts';
 import { matching, needOf, testFiles } from './test-files.ts';
@@ -27,6 +28,7 @@ else {
 }
 
 async function runAll(signal: AbortSignal): Promise<void> {
+  installFor(files);
   const computing = files.filter((file) => needOf(file) === 'packages');
   const checks = [...(parts.length === 0 ? [lint] : []), ...together(computing, COMPUTING)];
   await runJobs(checks, { least: checks.length }, { mode, envOf: () => ({}), signal, report });

@@ -7,12 +7,21 @@ import { queuePackages } from '../example/downloads.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { debian13, secondMariadb } from '../support/second-mariadb.ts';
 import { compile } from './compiled.ts';
-import { downloadsOf } from './downloads.ts';
+import { downloadsOf, type Downloads } from './downloads.ts';
 import { textOf } from './records.ts';
 import { makeServerData } from './server-data.ts';
 import { needOfAll } from './test-files.ts';
 
-/** @returns the variables that tell the tests where the results are */
+/** Installs Debian's programs. Even unit tests run some of them, so this precedes every test. */
+export function installFor(files: readonly string[]): void {
+  installPrograms(true, downloadsFor(files).calls('secondMariadb'));
+  if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
+}
+
+/**
+ * Downloads and compiles what the integration tests need. It takes minutes the first time, and needs `installFor`.
+ * @returns the variables that tell the tests where the results are
+ */
 export async function prepare(
   files: readonly string[],
   isSoak: boolean,
@@ -20,15 +29,12 @@ export async function prepare(
 ): Promise<Record<string, string>> {
   const need = needOfAll(files);
   if (need === 'packages') return {};
-  const { programs, calls } = downloadsOf(files, (file) => textOf(join(root, file)));
-  const isOnTwo = calls('secondMariadb');
-  installPrograms(true, isOnTwo);
-  if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
+  const { programs, calls } = downloadsFor(files);
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
     compile(root),
     makeServerData(root, signal),
-    isOnTwo && secondMariadb(),
+    calls('secondMariadb') && secondMariadb(),
     (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
     isSoak && calls('allDrivers') && fetchDrivers(),
@@ -36,4 +42,8 @@ export async function prepare(
     fetchPrograms(programs),
   ]);
   return { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data, HOLDFAST_OFFLINE: '1' };
+}
+
+function downloadsFor(files: readonly string[]): Downloads {
+  return downloadsOf(files, (file) => textOf(join(root, file)));
 }

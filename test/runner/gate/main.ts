@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { root } from '../../../scripts/set-up.js';
 import { summary, withoutSkips, type Outcome } from '../outcome.ts';
-import { prepare } from '../prepare.ts';
+import { installFor, prepare } from '../prepare.ts';
 import { estimator, record, recordsFile, resultsIn, saveDurations, textOf, type Result } from '../records.ts';
 import { runFiles, runOneByOne, untilInterrupted, type Run } from '../run-files.ts';
 import { matching, testFiles } from '../test-files.ts';
@@ -105,6 +105,7 @@ async function runDue(due: readonly string[], signal: AbortSignal): Promise<void
   console.log(
     `${due.length} files, about ${minutesOf(due)} min. The first time, preparing takes several more.`,
   );
+  installFor(due);
   const env = { ...(await prepare(due, true, signal)), ...counts, HOLDFAST_SOAK: '1' };
   const failed = new Set<string>();
   const run: Run = {
