@@ -35,6 +35,7 @@ const TESTING = {
   ssh: 'openssh-client',
   pebble: 'pebble',
   unzip: 'unzip',
+  xz: 'xz-utils',
   zsh: 'zsh',
   fish: 'fish',
   'systemd-analyze': 'systemd',
