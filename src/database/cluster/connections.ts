@@ -10,7 +10,10 @@ export async function connectionsOf(server: ServerSession, accounts: readonly st
 }
 
 /** Kills connections, and ignores those that are already closed. */
-export async function killConnections(server: ServerSession, connections: readonly number[]): Promise<void> {
+export async function killConnections(
+  server: Pick<ServerSession, 'rows'>,
+  connections: readonly number[],
+): Promise<void> {
   for (const id of connections) await server.rows(`KILL ${id}`).catch(() => undefined);
 }
 

@@ -8,9 +8,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
-import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
+import { connectionsExcept, connectionsOf } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
+import { FinishingReads } from '../cluster/finishing-reads.ts';
 import { claimOf, failoverOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
@@ -54,6 +55,7 @@ type WriterState = 'closed' | 'open' | 'fenced';
 export class WriterRole {
   readonly #deps: GaleraDependencies;
   readonly #gate: SwitchoverGate;
+  readonly #reads: FinishingReads;
   readonly #staysWritable: () => boolean;
   #recordedAt = 0;
   #openedAt = 0;
@@ -72,6 +74,7 @@ export class WriterRole {
     this.#deps = deps;
     this.#staysWritable = staysWritable;
     this.#gate = new SwitchoverGate(deps);
+    this.#reads = new FinishingReads(deps.clock);
   }
 
   /** Another member is the writer, and was synced at the last poll. */
@@ -165,6 +168,7 @@ export class WriterRole {
     if (lease.primary !== self.id) {
       if (this.state !== 'closed') await this.#stepDown(running);
       else if (status.isSynced) await this.#watchWriter(lease, running);
+      await this.#reads.reconcile(running);
     } else if (this.state === 'open') {
       if (!(await this.#switchOver(lease, running)))
         await this.#recordProgress(lease, running, status, pollStatus);
@@ -268,19 +272,23 @@ export class WriterRole {
     this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
+    this.#reads.forget();
   }
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
-  async #close({ session }: RunningServer): Promise<void> {
-    const { admin, withdrawn } = this.#deps;
+  async #close(running: RunningServer, cause: 'switchover' | 'failover'): Promise<void> {
+    const [{ admin, withdrawn }, { session }] = [this.#deps, running];
     const staysWritable = this.#staysWritable();
     if (!staysWritable) await session.run('SET GLOBAL read_only = 1');
     this.#fence();
-    await withdrawn();
+    this.#reads.forget();
+    // On a server that stays writable, a running statement could go on to write.
+    const sparesReads = cause === 'switchover' && !staysWritable;
+    await Promise.all([withdrawn(), sparesReads && this.#reads.note(running)]);
     const connections = staysWritable
       ? connectionsOf(session, [migratorUser])
       : connectionsExcept(session, [admin.user]);
-    await killConnections(session, await connections);
+    await this.#reads.closeOthers(running, await connections);
     this.state = 'closed';
   }
 
@@ -290,7 +298,7 @@ export class WriterRole {
    */
   async #stepDown(running: RunningServer): Promise<void> {
     const { server, log } = this.#deps;
-    await this.#close(running).catch((error: unknown) => {
+    await this.#close(running, 'failover').catch((error: unknown) => {
       log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
       server.process.kill();
     });
@@ -327,7 +335,7 @@ export class WriterRole {
       ? this.#deps.clients.drainPrimary()
       : await this.#gate.closeFor(target, session, lease);
     if (!isClosed) return false;
-    await this.#close(running);
+    await this.#close(running, 'switchover');
     return true;
   }
 

@@ -5,6 +5,7 @@
 import { sleep } from '../../base/sleep.ts';
 import { replicaUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
+import type { FinishingReads } from '../cluster/finishing-reads.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import { addressKey, type MemberAddress, type MemberState, type RunningServer } from '../cluster/member.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
@@ -62,6 +63,7 @@ export class PrimaryRole {
   readonly #deps: ReplicationDependencies;
   readonly #pace: ReconcilePace;
   readonly #gate: SwitchoverGate;
+  readonly #reads: FinishingReads;
   #acknowledged = -1;
   #acknowledgedAt = 0;
   /**
@@ -84,7 +86,8 @@ export class PrimaryRole {
   /** The position of the first replica that could have become the standby of a primary that is alone, and when that was. */
   #firstCandidate: { readonly sequence: number; readonly at: number } | undefined;
 
-  constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
+  constructor(deps: ReplicationDependencies, pace: ReconcilePace, reads: FinishingReads) {
+    this.#reads = reads;
     this.#deps = deps;
     this.#pace = pace;
     this.#gate = new SwitchoverGate(deps);
@@ -103,6 +106,7 @@ export class PrimaryRole {
     this.#failingSince = undefined;
     this.#requestedSince = undefined;
     this.#gate.reset();
+    this.#reads.forget();
     this.isClosed = false;
     this.#expectedSince = undefined;
     this.#firstCandidate = undefined;
@@ -171,11 +175,11 @@ export class PrimaryRole {
     }
     if (standby?.id !== target || !(await this.#gate.closeFor(member.id, session, lease))) return false;
     this.isClosed = true;
-    await withdrawn();
+    await Promise.all([withdrawn(), this.#reads.note(running)]);
     // The standby may take over first. This server becomes a replica either way, so it must stop locking the others out.
     await keeper.insist({ state: 'released' }, lease);
     // Kill client connections last, so that every client has already been told whether its write committed.
-    await killConnections(session, await connectionsExcept(session, this.#ownAccounts()));
+    await this.#reads.closeOthers(running, await connectionsExcept(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     await this.#admitAll(session);
     log(`switches over to ${member.id}`);

@@ -14,6 +14,7 @@ import { CloneRole } from './clone-role.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { CandidateRole } from './candidate-role.ts';
 import { heartbeatInterval, runHeartbeat } from './heartbeat.ts';
+import { FinishingReads, READ_TIMING } from '../cluster/finishing-reads.ts';
 import { isOpening, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
 import { ReconcilePace, type Rest } from '../cluster/reconcile-pace.ts';
@@ -44,6 +45,7 @@ const TIMING = {
 export class ReplicationMember implements ClusterMember {
   readonly #deps: ReplicationDependencies;
   readonly #pace: ReconcilePace;
+  readonly #reads: FinishingReads;
   readonly #primary: PrimaryRole;
   readonly #replica: ReplicaRole;
   readonly #standby: StandbyRole;
@@ -61,7 +63,8 @@ export class ReplicationMember implements ClusterMember {
     this.#deps = deps;
     this.#state = { kind: 'down', since: deps.clock() };
     this.#pace = new ReconcilePace(deps, TIMING.reconcile);
-    this.#primary = new PrimaryRole(deps, this.#pace);
+    this.#reads = new FinishingReads(deps.clock);
+    this.#primary = new PrimaryRole(deps, this.#pace, this.#reads);
     this.#replica = new ReplicaRole(deps);
     this.#standby = new StandbyRole(deps, this.#replica, this.#pace);
     this.#election = new CandidateRole(deps, () => this.state());
@@ -178,8 +181,9 @@ export class ReplicationMember implements ClusterMember {
 
   #replicaRest(isTheStandby: boolean, primary: MemberAddress | undefined): Rest | undefined {
     if (!this.#replica.isSteady) return undefined;
-    if (!isTheStandby) return { ms: TIMING.replicaRest };
-    const ms = heartbeatInterval(this.#deps.keeper, true);
+    const longest = this.#reads.isWaiting ? READ_TIMING.poll : Infinity;
+    if (!isTheStandby) return { ms: Math.min(longest, TIMING.replicaRest) };
+    const ms = Math.min(longest, heartbeatInterval(this.#deps.keeper, true));
     return this.#standby.isSteady ? { ms, watching: primary } : undefined;
   }
 
@@ -229,6 +233,7 @@ export class ReplicationMember implements ClusterMember {
   async #asReplica(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const stored = await this.#deps.server.describe();
     if (await this.#standby.watch(lease, running, stored.damage)) return this.#failOver(lease, running);
+    await this.#reads.reconcile(running);
     const isActive = lease.state === 'active';
     if (isActive && belongsTo(lease, stored) && this.#standby.mayReceive)
       await this.#replica.reconcile(lease, running, stored);
@@ -367,6 +372,7 @@ export class ReplicationMember implements ClusterMember {
     keeper.dropHold();
     this.#state.running?.session.close();
     this.#on({ kind: 'exited', at: clock() });
+    this.#reads.forget();
     this.#replica.begin();
   }
 

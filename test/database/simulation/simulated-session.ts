@@ -172,6 +172,7 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
     /PROCESSLIST WHERE USER NOT IN/,
     (server, _, answer) => answer([...(sessions.get(server) ?? [])].map(([id, { user }]) => ({ id, user }))),
   ],
+  [/ AS isRunning, /, (_server, _asked, answer) => answer([])],
   [/^KILL (\d+)$/, done((server, { found }) => endConnection(server, Number(found[1])))],
   [/^SET (SESSION sql_log_bin|GLOBAL binlog_format|GLOBAL gtid_binlog_state)/, done(() => undefined)],
   [/^SELECT Host FROM mysql\.global_priv/, (_server, _asked, answer) => answer([{ Host: '%' }])],
