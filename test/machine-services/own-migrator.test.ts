@@ -1,6 +1,11 @@
 /** An application whose framework migrates: by its command, or in the service itself. */
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
+import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
+import { until } from '../database/command.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { services } from '../support/services.ts';
 import { untilRedundant } from '../support/database-sql.ts';
@@ -149,3 +154,43 @@ backup: { to: ../backups }
   );
   for (const one of both) assert.equal(one.code, 0, one.stderr);
 });
+
+/** It keeps a temporary table, which no switchover could move, until the test creates a file. */
+const UNTIL_TOLD = `
+import { existsSync } from 'node:fs';
+import { db } from './database.mjs';
+await db.query('CREATE TEMPORARY TABLE work (id INT PRIMARY KEY)');
+console.log('has begun');
+while (!existsSync('go-on')) await db.query('DO SLEEP(0.05)');
+await db.query('SELECT * FROM work');
+await db.end();
+`;
+
+async function switchoverWaitsForCommand(database: string): Promise<void> {
+  const file = `name: shop
+services: { shop: { run: ${JSON.stringify(services.counter)}, changesSchema: true, instances: { min: 1 } } }
+database: { ${database}, memory: 32Mi, failoverTimeout: 10s }
+`;
+  await using app = await AppFolder.create(file, {
+    files: { 'database.mjs': DATABASE, 'migrate.mjs': UNTIL_TOLD },
+  });
+  await app.must('up', '--detach');
+  await untilRedundant(app);
+  await app.edit('name: shop', 'name: shop\nmigrations: { run: node migrate.mjs }');
+  const release = app.run(['up', '--detach'], 300_000);
+  await statusWhen(app, 'the command has begun', ({ waiting }) =>
+    waiting.some(({ reason }) => reason.includes('has begun')),
+  );
+  const lease = new FileLeaseStore(leaseFolder(app.state));
+  const switchover = app.run(['database', 'switchover'], 300_000);
+  await until('the switchover waits', async () =>
+    /migrations\.run/.test((await lease.read()).obstacle ?? ''),
+  );
+  await writeFile(join(app.path, 'go-on'), '');
+  for (const { code, stderr } of await Promise.all([release, switchover])) assert.equal(code, 0, stderr);
+}
+
+test('a switchover waits for the command', () =>
+  switchoverWaitsForCommand('topology: replication, instances: 2'));
+
+soak('on Galera, a switchover waits for the command', () => switchoverWaitsForCommand('topology: galera'));

@@ -256,6 +256,7 @@ export class AgentMember {
       agreement: (id) => this.comparison.agreement(id),
       hasUncomparedValues: (session) => this.comparison.own.hasUncomparedValues(session),
       clients: this.news.feed,
+      isStopping: () => signal.aborted,
       withdrawn: async () => void (await Promise.all([this.proxies.withdrawn(), this.news.feed.withdrawn()])),
       clock,
       log,

@@ -184,6 +184,7 @@ export class MemberLifecycle {
 
   async #isReady(): Promise<boolean> {
     const { desired, allows, server, admin } = this.#deps;
+    if (this.keeper.lease?.migrating === true) return false;
     if (!allDesire(desired, await this.otherStates()) || !(await allows(desired))) return false;
     const write = server
       .connect(admin, TIMING.statement)

@@ -76,6 +76,11 @@ const leaseSchema = z.object({
   lag: z.number().default(0),
   /** What the last requested switchover is waiting for, or why it was abandoned. */
   obstacle: z.string().nullable().default(null),
+  /**
+   * The command of `migrations.run` is running, and might not survive the loss of its connection. Planned changes wait for it. The
+   * controller writes this, because the server cannot tell the command from the other users of the migrator's account.
+   */
+  migrating: z.boolean().default(false),
   /** On Galera: `idle` when nothing is being written beyond `position`, and `final` when the writer has stopped there cleanly. */
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
   /**

@@ -18,7 +18,8 @@ export interface RestartCandidate {
 
 /**
  * Returns the next server to restart. Servers restart one at a time, while all are healthy and a standby could take
- * over. The standby and the primary go last, and the primary only once the standby is known to have its values.
+ * over. The standby and the primary go last, and the primary only once the standby is known to have its values and no
+ * migration command is running.
  *
  * An unready replica restarts at once, since the change may fix it. So does an unready primary that has no standby, and
  * a former single server, whose data the others are waiting for.
@@ -58,7 +59,8 @@ function firstInTurn(outdated: readonly RestartCandidate[], lease: DatabaseLease
 
 /** Returns why the primary must not be restarted yet, although all servers are healthy. */
 export function whyRestartWaits(lease: DatabaseLease): string | undefined {
-  const { primary, standby } = lease;
+  const { primary, standby, migrating } = lease;
+  if (migrating) return `the restart of ${primary ?? ''} waits until the command of migrations.run has ended`;
   return mayDiffer(lease, standby?.id)
     ? `the restart of ${primary ?? ''} waits until ${standby?.id ?? ''} has the same data`
     : undefined;

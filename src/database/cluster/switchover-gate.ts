@@ -1,7 +1,8 @@
 /**
  * Makes a primary read-only for a switchover. Setting `read_only` waits for every running write and blocks all new ones
  * meanwhile. So the switchover first waits for long writes to finish, while other writes continue. It also waits until its target
- * is known to have the primary's values, and until the SQL proxies have let open transactions finish.
+ * is known to have the primary's values, until the command of `migrations.run` has ended, and until the SQL proxies have let open
+ * transactions finish.
  */
 import { errorNumber } from '../server-error.ts';
 import type { DatabaseLease } from './lease.ts';
@@ -9,11 +10,13 @@ import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerRow, ServerSession } from '../server/server-session.ts';
 import type { ClientDrain } from '../proxy/routing/news-feed.ts';
 
-/** How long a switchover waits for long writes before it gives up, in ms. */
+/** How long a switchover waits for long writes or a migration command before it gives up, in ms. */
 export const LONG_WRITE_PATIENCE = 45_000;
 /** After a failed attempt has blocked writes, the next one waits for this many ms. */
 const PAUSE = 4_000;
 const LOCK_WAIT_TIMEOUT = 1205;
+
+const MIGRATING = 'the command of migrations.run is running (holdfast status shows its progress)';
 
 /** The statement's text is not selected, since it may contain user data. */
 const LONG_WRITE = `SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST
@@ -45,6 +48,8 @@ export interface GateDependencies {
   readonly clients: ClientDrain;
   /** Returns whether another member has this primary's values. */
   readonly agreement: (server: string) => Promise<Agreement>;
+  /** Returns whether the agent has been told to stop. */
+  readonly isStopping: () => boolean;
   /** A monotonic clock, in ms. */
   readonly clock: () => number;
 }
@@ -99,11 +104,13 @@ export class SwitchoverGate {
   }
 
   /**
-   * Returns whether no long write is in the way. Otherwise it records the blocker in the lease, and eventually
+   * Returns whether no migration command or long write is in the way. Otherwise it records the blocker in the lease, and eventually
    * withdraws the request.
    */
   async isClear(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
-    const obstacle = await longWrite(session);
+    // A server that is about to stop would close the command's connection anyway, and a switchover may save it.
+    const awaitsMigration = lease.migrating && !this.#deps.isStopping();
+    const obstacle = awaitsMigration ? MIGRATING : await longWrite(session);
     if (obstacle !== undefined) await this.#wait(obstacle, lease);
     return obstacle === undefined && this.#deps.clock() >= this.#nextTry;
   }

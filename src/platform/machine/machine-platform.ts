@@ -89,12 +89,17 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     this.jobs = new MachineJobs(this.#table, options);
     this.#serviceProxy = new ServiceProxy({ table: this.#table, state, searchPath });
     const polled = { table: this.#table, state, searchPath, isResting: (): boolean => this.rest.isResting };
-    this.#database = new MachineDatabase(polled, changed, () => this.#migrations.retry());
+    this.#database = new MachineDatabase(polled, changed, {
+      isCommandRunning: () => this.#migrations.isCommandRunning,
+      onAccepted: () => this.#migrations.retry(),
+    });
     this.#ledger = new MachineLedger(polled, changed);
     this.#backup = new MachineBackup({ table: this.#table, state, searchPath });
     const shadow = { temporary: tmpdir(), searchPath, cache: state.rehearsals };
     const commandPlace = { table: this.#table, logs: state.logs };
-    this.#migrations = new MachineMigrations(shadow, commandPlace, changed);
+    this.#migrations = new MachineMigrations(shadow, commandPlace, changed, () =>
+      this.#database.publishMigration(),
+    );
     const processes = { table: this.#table, tables: this.#tables, state };
     this.#router = new MachineRouter({ ...processes, searchPath });
     this.#sessions = new MachineSessions({ ...processes, router: this.#router, wake: changed });

@@ -92,6 +92,7 @@ export class GaleraAgent {
       server: this.#asServer(),
       keeper,
       agreement: async () => ({ kind: 'agrees' }),
+      isStopping: () => false,
       hasUncomparedValues: async () => false,
       fetchState: (member) => take(this.#about, REQUEST).then(() => this.#agentOf(member).#state()),
       hasExited: async (member) => this.#agentOf(member).server?.isAlive !== true,

@@ -191,6 +191,7 @@ export class SimulatedAgent {
           signal.addEventListener('abort', () => server.onExit.delete(tell));
         }),
       agreement: async () => ({ kind: 'agrees' }),
+      isStopping: () => false,
       hasUncomparedValues: async () => false,
       withdrawn: async () => void (await Promise.all([proxies.withdrawn(), feed.withdrawn()])),
       clients: feed,

@@ -14,10 +14,11 @@ function mayBeEvicted(lease: DatabaseLease | undefined): unknown {
   return valueAt(budget?.manifest, 'spec', 'maxUnavailable');
 }
 
-test('one server of a database may be evicted at a time, and none while the primary has no standby', () => {
+test('one server of a database may be evicted at a time, and none while the primary has no standby or a migration command runs', () => {
   const alone = { ...NO_LEASE, primary: 'shop-database-0', state: 'active' } as const;
   assert.equal(mayBeEvicted({ ...alone, standby: { id: 'shop-database-1', life: 'a' } }), 1);
   assert.equal(mayBeEvicted(alone), 0);
+  assert.equal(mayBeEvicted({ ...alone, standby: { id: 'shop-database-1', life: 'a' }, migrating: true }), 0);
   assert.equal(mayBeEvicted(NO_LEASE), 1);
   assert.equal(mayBeEvicted(undefined), 1);
 });

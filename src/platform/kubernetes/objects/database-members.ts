@@ -185,10 +185,11 @@ function userAccountBinding({ name, database }: App, about: ManifestMeta): Manif
 /**
  * Allows one eviction at a time, and none of a healthy server while the primary has no standby. A pod is ready when its
  * own server responds, so all pods can be ready while no replica has caught up. The primary could not switch over then,
- * and it needs the replicas to get a standby.
+ * and it needs the replicas to get a standby. Evictions also wait for the command of `migrations.run`, which a stopping primary cannot.
  */
 export function memberBudget(app: App, about: ManifestMeta, lease: DatabaseLease | undefined): Manifest {
-  const isNeeded = lease !== undefined && lease.primary !== null && lease.standby === null;
+  const isNeeded =
+    lease !== undefined && lease.primary !== null && (lease.standby === null || lease.migrating);
   return manifest('policy/v1 PodDisruptionBudget', namesOf(app.name).database, about, {
     spec: {
       maxUnavailable: isNeeded ? 0 : 1,

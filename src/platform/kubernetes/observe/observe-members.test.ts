@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import { appFromData } from '../../../app/parse.ts';
+import { FULL, NAMESPACE } from '../../../../test/simulation/rendered.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
+import { ClusterView, type ResourceKind } from '../cluster-view.ts';
+import { commandJob, migrationCommand } from '../objects/command-job.ts';
 import type { Pod, StatefulSet } from './kinds.ts';
-import { isSingleRestarting, memberToReplace } from './observe-members.ts';
+import { isSingleRestarting, leaseUpdate, memberToReplace } from './observe-members.ts';
 
 const SET: StatefulSet = {
   apiVersion: 'apps/v1',
@@ -123,4 +129,38 @@ test('the last member is restarting while the new set of the single server has n
     true,
   );
   assert.equal(isSingleRestarting(created, pods({})), false);
+});
+
+test("the lease follows whether the pod of a migration command's Job is running", () => {
+  const app = appFromData({ ...FULL, database: { topology: 'replication' }, migrations: { run: 'migrate' } });
+  const job = commandJob({
+    app,
+    command: migrationCommand(app) ?? assert.fail(),
+    images: { holdfast: 'holdfast', pullPolicy: 'IfNotPresent' },
+    namespace: NAMESPACE,
+    owner: undefined,
+  });
+  const template = valueAt(job, 'spec', 'template') as Pod;
+  const update = (phase: string, migrating: boolean): unknown => {
+    const pod = {
+      ...template,
+      metadata: { ...template.metadata, namespace: NAMESPACE, name: 'job' },
+      status: { phase },
+    };
+    const lease = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace: NAMESPACE, name: 'shop-database' },
+      data: { lease: JSON.stringify({ ...LEASE, migrating }) },
+    };
+    const objects = new Map<ResourceKind, KubeObject[]>([
+      ['Pod', [pod]],
+      ['ConfigMap', [lease]],
+      ['StatefulSet', []],
+    ]);
+    return leaseUpdate(app, new ClusterView(objects), { namespace: NAMESPACE, name: 'shop' });
+  };
+  assert.deepEqual(update('Running', false), { migrating: true });
+  assert.equal(update('Running', true), undefined);
+  assert.deepEqual(update('Succeeded', true), { migrating: false });
 });

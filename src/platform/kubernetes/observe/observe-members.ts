@@ -14,6 +14,7 @@ import { leaseIn } from '../database/config-map-lease.ts';
 import { MEMBERS_VARIABLE, memberSettings } from '../objects/database-members.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
 import { conditionOf, isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
+import { isCommandRunning } from './observe-migrations.ts';
 import { podProblem } from './pod-problem.ts';
 
 /**
@@ -196,13 +197,15 @@ function memberCountIn(spec: Pod['spec'] | undefined): number {
 }
 
 /**
- * Returns what the controller has to write to the lease: a switchover away from a removed server, that a change to a single server
- * was taken back, or the list of members.
+ * Returns what the controller has to write to the lease: whether a migration command is running, a switchover away from a removed
+ * server, that a change to a single server was taken back, or the list of members.
  */
 export function leaseUpdate(app: App, view: ClusterView, ref: AppRef): LeaseChange | undefined {
+  const lease = leaseOf(view, ref);
+  const migrating = isCommandRunning(view.of<Pod>('Pod', ref));
+  if (lease !== undefined && lease.migrating !== migrating) return { migrating };
   const { successor } = verdictOf(app, view, ref);
   if (successor !== undefined) return { wanted: successor };
-  const lease = leaseOf(view, ref);
   const { set, pods } = membersIn(app, view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
   if (lease.becomesSingle) return { becomesSingle: false };

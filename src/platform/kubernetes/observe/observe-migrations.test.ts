@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job, Pod } from './kinds.ts';
 import { isFinished } from './kinds.ts';
-import { observeMigrations, startProblem } from './observe-migrations.ts';
+import { isCommandRunning, observeMigrations, startProblem } from './observe-migrations.ts';
 
 const SET = 'set1';
 
@@ -234,4 +234,26 @@ test('the command that a rollback skips needs no Job, and any other does', () =>
   const input = { active: 'new', skipped: 'old', files: 0, jobs: [], pods: [], now: 0 };
   assert.equal(observeMigrations({ ...input, set: 'old' }).state, 'applied');
   assert.equal(observeMigrations({ ...input, set: 'newer' }).state, 'unknown');
+});
+
+test('only a running pod of `migrations.run` holds up the database', () => {
+  const runs = (name: string, command: string, phase: string, more = {}): boolean =>
+    isCommandRunning([
+      {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name: 'one', labels: { 'app.kubernetes.io/name': name }, ...more },
+        spec: { containers: [{ name: 'migrate', command: [command] }] },
+        status: { phase },
+      } as unknown as Pod,
+    ]);
+  assert.equal(runs('migrations', '/bin/sh', 'Running'), true);
+  for (const phase of ['Pending', 'Succeeded', 'Failed'])
+    assert.equal(runs('migrations', '/bin/sh', phase), false);
+  assert.equal(
+    runs('migrations', '/bin/sh', 'Running', { deletionTimestamp: '2026-01-01T00:00:00Z' }),
+    false,
+  );
+  assert.equal(runs('migrations', 'holdfast', 'Running'), false);
+  assert.equal(runs('web', '/bin/sh', 'Running'), false);
 });

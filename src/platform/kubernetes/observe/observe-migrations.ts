@@ -82,6 +82,23 @@ function observeWork(
   return { state: 'held', problem: words ?? conditionOf(job, 'Failed')?.message ?? 'the Job failed' };
 }
 
+/** Returns whether one of an application's pods is running the command of `migrations.run`. */
+export function isCommandRunning(pods: readonly Pod[]): boolean {
+  return pods.some(
+    (pod) =>
+      pod.metadata.labels?.['app.kubernetes.io/name'] === 'migrations' &&
+      hasCommand(pod) &&
+      pod.status?.phase === 'Running' &&
+      // A pod on a lost node stays in this phase.
+      pod.metadata.deletionTimestamp === undefined,
+  );
+}
+
+/** The Jobs that apply migration files run Holdfast's own program instead. */
+function hasCommand(pod: Pod | undefined): boolean {
+  return valueAt(pod, 'spec', 'containers', '0', 'command', '0') === '/bin/sh';
+}
+
 /**
  * Describes a running `migrations.run` command. It gives the start time, because the elapsed time would change the
  * status at every reconciliation.
@@ -89,8 +106,7 @@ function observeWork(
 function commandProgress(job: Job, { pods, now, set }: MigrationsInput): string | undefined {
   const [pod] = newestFirst(podsOf(job, pods));
   const since = valueAt(pod, 'status', 'containerStatuses', '0', 'state', 'running', 'startedAt');
-  if (typeof since !== 'string' || valueAt(pod, 'spec', 'containers', '0', 'command', '0') !== '/bin/sh')
-    return undefined;
+  if (typeof since !== 'string' || !hasCommand(pod)) return undefined;
   const { name, namespace = '' } = job.metadata;
   const running = `the command has been running since ${since}; its output: holdfast logs migrations`;
   if (setOf(job) === set && now - Date.parse(since) < MAY_HANG_AFTER_MS) return running;

@@ -106,8 +106,12 @@ function outdatedMembers({ view, desired, ...ref }: ObjectsInput): ObjectObserva
   if (isOutdated) return [lease];
   if (successor !== undefined)
     return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
-  if (leaseUpdate(desired.app, view, ref) !== undefined)
-    return [{ ...lease, state: 'different', difference: 'the members have changed' }];
+  const change = leaseUpdate(desired.app, view, ref);
+  if (change?.migrating !== undefined) {
+    const difference = `the migration command has ${change.migrating ? 'started' : 'ended'}`;
+    return [{ ...lease, state: 'different', difference }];
+  }
+  if (change !== undefined) return [{ ...lease, state: 'different', difference: 'the members have changed' }];
   const next = memberToRestart(desired.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }

@@ -69,6 +69,14 @@ const SHUTDOWN_TIMEOUT = 60_000;
 /** At rest, only one in this many polls of the members does more than read their lease. */
 const FULL_UPKEEP_EVERY = 6;
 
+/** What the database needs of the application's migrations. */
+export interface DatabaseMigrations {
+  /** Whether the command of `migrations.run` is running. */
+  readonly isCommandRunning: () => boolean;
+  /** Called when the server starts on restored data that an operator has accepted, which may lack migrations. */
+  readonly onAccepted: () => void;
+}
+
 export class MachineDatabase {
   readonly #table: ProcessTable;
   readonly #state: StateFolder;
@@ -80,6 +88,7 @@ export class MachineDatabase {
   #prepared: ResolvedDatabase = { topology: 'none' };
   #external: ServerWatch | undefined;
   readonly #isResting: () => boolean;
+  readonly #isMigrating: () => boolean;
   #roles = '';
   #restingPolls = 0;
   /** The servers have yet to confirm the published settings. */
@@ -87,17 +96,14 @@ export class MachineDatabase {
   readonly #members: MachineMembers;
   readonly #sqlProxy: MachineSqlProxy;
 
-  /**
-   * @param onAccepted called when the server starts on restored data that an operator has accepted, which may lack
-   * migrations
-   */
-  constructor(parts: SupervisorDependencies, onChange: () => void, onAccepted: () => void) {
+  constructor(parts: SupervisorDependencies, onChange: () => void, migrations: DatabaseMigrations) {
+    this.#isMigrating = migrations.isCommandRunning;
     this.#table = parts.table;
     this.#isResting = parts.isResting ?? (() => false);
     this.#state = parts.state;
     this.#onChange = onChange;
     const process = recordedServer(DATABASE, parts);
-    this.#server = this.#supervisor(process, parts, onAccepted);
+    this.#server = this.#supervisor(process, parts, migrations.onAccepted);
     this.#record = new MachineDataRecord(parts.state);
     this.#guard = new DataGuard({
       folder: parts.state.database,
@@ -130,7 +136,11 @@ export class MachineDatabase {
   async #upkeep(): Promise<void> {
     if (!this.#members.isRunning) return this.#guard.poll();
     // A change of roles ends the rest, so that the record follows a failover as promptly as at other times.
-    const { epoch, history, primary, state, standby, blocked, members } = await leaseIn(this.#state);
+    const { epoch, history, primary, state, standby, blocked, members, migrating } = await leaseIn(
+      this.#state,
+    );
+    // The lease may have been left by a controller that was killed.
+    if (migrating !== this.#isMigrating()) await this.publishMigration();
     const roles = JSON.stringify([epoch, history, primary, state, standby, blocked, members]);
     if (roles !== this.#roles) this.#onChange();
     this.#roles = roles;
@@ -138,6 +148,11 @@ export class MachineDatabase {
     keepLayout(this.#state);
     await this.#followLease();
     await this.#members.publishMembers();
+  }
+
+  /** Makes the planned changes of several servers wait while the command of `migrations.run` is running. */
+  publishMigration(): Promise<void> {
+    return this.#members.publishMigration(this.#isMigrating);
   }
 
   async #followLease(): Promise<void> {
@@ -251,6 +266,8 @@ export class MachineDatabase {
   async #isOutdated(): Promise<boolean> {
     const prepared = this.#prepared;
     if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
+    // The restart waits, because it could leave the command of `migrations.run` half done.
+    if (this.#isMigrating()) return false;
     const options = (await readIfThere(serverPaths(this.#state.database).defaults)) ?? '';
     const given = await readSettings(givenSettingsFile({ folder: this.#state.database }));
     return (

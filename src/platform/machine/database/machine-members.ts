@@ -207,6 +207,16 @@ export class MachineMembers {
     if (change !== undefined) await store.change(lease, change);
   }
 
+  /** Tells the running agents whether the command of `migrations.run` is running, through the lease. */
+  async publishMigration(isMigrating: () => boolean): Promise<void> {
+    const store = new FileLeaseStore(leaseFolder(this.#deps.state));
+    while (this.isRunning) {
+      const lease = await store.read();
+      if (lease.migrating === isMigrating()) return;
+      await store.change(lease, { migrating: isMigrating() });
+    }
+  }
+
   async probeNow(): Promise<void> {
     await Promise.all([...this.#watches.values()].map((watch) => watch.probeNow()));
   }

@@ -8,6 +8,7 @@ import { runMigrations, type MigrationReport, type RunOptions } from '../../../m
 import type { ShadowSettings } from '../../../migration/shadow/perform-dry-run.ts';
 import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
 import {
+  MIGRATIONS,
   stopMigrationCommand,
   runMigrationCommand,
   type MigrationCommandContext,
@@ -31,21 +32,37 @@ export class MachineMigrations {
   readonly #shadow: ShadowSettings;
   readonly #context: MigrationCommandContext;
   readonly #onChange: () => void;
+  readonly #announce: () => Promise<void>;
   readonly #end = new AbortController();
   #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
   /** The contract phase of the set that was applied last. */
   #contract: ContractObservation | undefined;
   #running: Promise<void> | undefined;
+  #isInCommand = false;
   /** Whether the running command started before the latest change to its program, which may add migrations. */
   #isOutdated = false;
   /** The desired `migrations.timeout`, in ms. */
   #timeout: number | undefined;
 
-  /** `shadow` configures the shadow database for dry runs, and `place` is where a migration command runs. */
-  constructor(shadow: ShadowSettings, context: MigrationCommandContext, onChange: () => void) {
+  /**
+   * `shadow` configures the shadow database for dry runs, and `context` is where a migration command runs.
+   * @param announce tells the database that `isCommandRunning` has changed
+   */
+  constructor(
+    shadow: ShadowSettings,
+    context: MigrationCommandContext,
+    onChange: () => void,
+    announce: () => Promise<void>,
+  ) {
+    this.#announce = announce;
     this.#shadow = shadow;
     this.#context = context;
     this.#onChange = onChange;
+  }
+
+  /** The command is about to start, or is running. An earlier controller may have started it. */
+  get isCommandRunning(): boolean {
+    return this.#isInCommand || this.#context.table.isRunning(MIGRATIONS);
   }
 
   observe(prepared: MachineResolvedApp): MigrationsObservation {
@@ -141,9 +158,14 @@ export class MachineMigrations {
       this.#last = { ...about, state: 'running', progress: describeProgress(event) };
       this.#onChange();
     };
-    const done = await this.#attempt((signal) =>
-      runMigrationCommand(command, this.#context, { signal, progress, timeout: () => this.#timeout }),
-    );
+    this.#isInCommand = true;
+    const done = await this.#attempt(async (signal) => {
+      await this.#announce();
+      return runMigrationCommand(command, this.#context, { signal, progress, timeout: () => this.#timeout });
+    });
+    this.#isInCommand = false;
+    // The database's upkeep makes up for a failure, which must not count against the command.
+    await this.#announce().catch(() => undefined);
     if (done === undefined) this.#contract = { set: command.id, state: 'none', files: [] };
     if (this.#isOutdated) this.#last = { state: 'unknown', applied: 0, pending: 0 };
     else this.#last = { ...about, ...(done ?? { state: 'applied' }) };
