@@ -3,7 +3,7 @@ import { defined } from '../../base/defined.ts';
 import { adminUser, migratorUser, serviceOf } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { pausedStatement } from './lock-retry.ts';
-import { statementShape } from './statement-shape.ts';
+import { shapeInAnyMode, statementShape } from './statement-shape.ts';
 
 /** A row of the process list, with its InnoDB transaction. Durations are in ms. */
 export interface Process {
@@ -71,7 +71,7 @@ type Shaped = Process & { readonly shape: string };
 
 /** Returns the connections that run a statement, have an open transaction, or hold a lock. */
 export function connectionsOf({ processes: listed, locks, rowLocks }: ServerSnapshot): ServerConnection[] {
-  const processes = listed.map(withoutPause).map((one) => ({ ...one, shape: statementShape(one.sql) }));
+  const processes = listed.map(withoutPause).map((one) => ({ ...one, shape: shapeInAnyMode(one.sql) }));
   const [rowWait, metadataWait] = [rowWaits(processes, rowLocks), metadataWaits(processes, locks)];
   const withLock = new Set(locks.map(({ holder }) => holder));
   const all = processes.map((process): ServerConnection => {

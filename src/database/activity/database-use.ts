@@ -1,5 +1,5 @@
 /** Summarizes a database's activity from repeated samples of its process list. Pure. */
-import { shortened, statementShape } from './statement-shape.ts';
+import { shapeInAnyMode, shortened } from './statement-shape.ts';
 
 /** One row of MariaDB's process list. */
 export interface ProcessListEntry {
@@ -97,7 +97,7 @@ function isCommitting({ state, statement }: ProcessListEntry): boolean {
 }
 
 function busiestOf(executing: readonly ProcessListEntry[]): BusyStatement | undefined {
-  const byShape = Map.groupBy(executing, ({ statement }) => statementShape(statement));
+  const byShape = Map.groupBy(executing, ({ statement }) => shapeInAnyMode(statement));
   const [most] = [...byShape].toSorted(([, a], [, b]) => b.length - a.length);
   if (most === undefined) return undefined;
   const times = most[1].map(({ time }) => time).toSorted((a, b) => a - b);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { escape } from 'mysql2';
-import { statementShape } from './statement-shape.ts';
+import { READ_LENGTH, shapeInAnyMode, statementShape, type Quoting } from './statement-shape.ts';
 
 test('statements that differ only in their values have one shape', () => {
   assert.equal(
@@ -47,5 +47,106 @@ test("quotes are read as the session's sql_mode says", () => {
   assert.equal(
     statementShape(sql, { hasEscapes: false, hasAnsiQuotes: true }),
     'SELECT "name" FROM t WHERE a = ? AND b = ?',
+  );
+});
+
+interface Session extends Quoting {
+  readonly hasBrackets: boolean;
+}
+
+const SESSIONS: fc.Arbitrary<Session> = fc
+  .record({ hasEscapes: fc.boolean(), hasAnsiQuotes: fc.boolean(), hasBrackets: fc.boolean() })
+  .map((one) => ({ ...one, hasAnsiQuotes: one.hasAnsiQuotes || one.hasBrackets }));
+const AWKWARD = fc.string({
+  unit: fc.constantFrom("'", '"', '`', '\\', '[', ']', '/*', '*/', '#', '-- ', '\n', ' ', 'a'),
+  maxLength: 4,
+});
+
+/** Generates the names, comments and values that are valid in this session. Every value has the word `hunter`. */
+function partsIn({ hasEscapes, hasAnsiQuotes, hasBrackets }: Session): fc.Arbitrary<string> {
+  const doubled = (text: string, mark: string): string => text.replaceAll(mark, mark + mark);
+  const names = [['`', '`'], ...(hasAnsiQuotes ? [['"', '"']] : []), ...(hasBrackets ? [['[', ']']] : [])];
+  const name = fc
+    .tuple(AWKWARD, fc.constantFrom(...names))
+    .map(([text, [open = '', close = '']]) => `${open}n${doubled(text, close)}${close}`);
+  const value = fc
+    .tuple(AWKWARD, AWKWARD, fc.constantFrom("'", hasAnsiQuotes ? "'" : '"'), fc.boolean())
+    .map(([before, after, mark, prefersBackslash]) => {
+      const text = hasEscapes ? doubled(`${before}hunter${after}`, '\\') : `${before}hunter${after}`;
+      return mark + text.replaceAll(mark, (hasEscapes && prefersBackslash ? '\\' : mark) + mark) + mark;
+    });
+  const comment = AWKWARD.map((text) => `/* ${text.replaceAll('/', '')} hunter */`);
+  return fc.oneof(
+    name,
+    value,
+    comment,
+    value.map((one) => `/*!50000 ${one} */`),
+  );
+}
+
+const STATEMENTS = SESSIONS.chain((session) =>
+  fc.record({
+    session: fc.constant(session),
+    sql: fc.array(partsIn(session), { maxLength: 6 }).map((parts) => `SELECT ${parts.join(', ')}`),
+    cut: fc.nat(20),
+  }),
+);
+
+function assertHidesValues(shape: (sql: string, session: Session) => string): Promise<void> {
+  return fc.assert(
+    fc.property(STATEMENTS, ({ session, sql, cut }) => {
+      for (const seen of [sql, sql.slice(0, sql.length - cut)])
+        assert.doesNotMatch(shape(seen, session), /hunt/);
+    }),
+    { numRuns: 3_000 },
+  );
+}
+
+test('no value is shown in any sql_mode, whether or not the mode is known', async () => {
+  await assertHidesValues(shapeInAnyMode);
+  await assertHidesValues(statementShape);
+});
+
+test('that check catches a shape that assumes the default mode', async () => {
+  await assert.rejects(assertHidesValues((sql) => statementShape(sql)));
+});
+
+test('a statement of an unknown session is cut only where its meaning depends on the session', () => {
+  const cases = {
+    "UPDATE t SET home = 'C:\\', token = 'hunter'": 'UPDATE t SET home = ? ...',
+    "UPDATE t SET gbk = '?\\\\' hunter'": 'UPDATE t SET gbk = ? ...',
+    "SELECT [it's], 'hunter'": 'SELECT ...',
+    "SELECT [a], \"b\" FROM t WHERE c = 'it''s\\n' AND d = 1": 'SELECT [a], ? FROM t WHERE c = ? AND d = ?',
+  };
+  for (const [sql, shape] of Object.entries(cases)) assert.equal(shapeInAnyMode(sql), shape);
+});
+
+/** Returns the CPU time of the fastest of several runs, in microseconds. Other processes do not add to it. */
+function costOf(sql: string): number {
+  const once = (): number => {
+    const before = process.threadCpuUsage();
+    for (let n = 0; n < 20; n += 1) statementShape(sql);
+    const { user, system } = process.threadCpuUsage(before);
+    return user + system;
+  };
+  return Math.min(once(), once(), once());
+}
+
+test('no repetitive text costs much more than an ordinary one of the same length', async () => {
+  const filled = (start: string, unit: string, end: string): string =>
+    start + unit.repeat(Math.floor((READ_LENGTH - start.length - end.length) / unit.length)) + end;
+  // The kernel may count CPU time in ticks of 10 ms.
+  const limit = 20 * costOf(filled('SELECT ', "a = 1, b = 'c', ", '')) + 20_000;
+  const piece = fc.string({
+    unit: fc.constantFrom(
+      ...'1 . e 0x a \' " ` \\ [ ] ( ) , ? - ; /* /*! */ in( values( savepoint'.split(' '),
+      ' ',
+    ),
+    minLength: 1,
+    maxLength: 3,
+  });
+  await fc.assert(
+    fc.property(piece, piece, piece, (start, unit, end) => costOf(filled(start, unit, end)) < limit),
+    { numRuns: 40, examples: [['SELECT ', '1', 'a']] },
   );
 });

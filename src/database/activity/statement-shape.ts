@@ -13,8 +13,11 @@ const DEFAULT_QUOTING: Quoting = { hasEscapes: true, hasAnsiQuotes: false };
 export const READ_LENGTH = 4_096;
 const LONGEST = 2_000;
 
-const COMMENT = String.raw`\/\*.*?(?:\*\/|$)|(?:#|--(?=\s))[^\n]*`;
-const NUMBER = String.raw`(?<![\w$\u0080-\uFFFF])(?:0x[0-9a-f]+|0b[01]+|\d*\.?\d+\.?(?:e[+-]?\d+)?)(?![\w$\u0080-\uFFFF])`;
+const COMMENT = String.raw`\/\*.*?(?:\*\/|$)|(?:#|--(?=[\0-\x20\x7f]))[^\n]*`;
+/** Each digit can belong to only one part of the pattern. Otherwise a long name that begins with digits would take quadratic time. */
+const NUMBER = String.raw`(?<![\w$\u0080-\uFFFF])(?:0x[0-9a-f]+|0b[01]+|(?:\d+(?:\.\d+)?|\.\d+)\.?(?:e[+-]?\d+)?)(?![\w$\u0080-\uFFFF])`;
+/** The mode MSSQL quotes names with brackets. A plain name reads the same either way, but any other may contain a quote. */
+const UNCLEAR_BRACKET = String.raw`\[(?![\w $\u0080-\uFFFF]*\](?!\]))`;
 
 /** Each token may contain the start of another, so all are matched in one pass. The last one may be truncated. */
 function tokens({ hasEscapes, hasAnsiQuotes }: Quoting): RegExp {
@@ -24,20 +27,54 @@ function tokens({ hasEscapes, hasAnsiQuotes }: Quoting): RegExp {
       : `${mark}(?:[^${mark}]|${mark}{2})*${mark}?`;
   const names = ['`[^`]*`', ...(hasAnsiQuotes ? ['"[^"]*"'] : [])];
   const strings = [quoted("'", hasEscapes), quoted('"', hasEscapes)];
-  return new RegExp(`(${names.join('|')})|(${COMMENT})|${strings.join('|')}|${NUMBER}`, 'gis');
+  return new RegExp(
+    `(${names.join('|')})|(${COMMENT})|(${UNCLEAR_BRACKET})|${strings.join('|')}|${NUMBER}`,
+    'gis',
+  );
 }
 
 const TOKENS = [false, true].map((hasEscapes) =>
   [false, true].map((hasAnsiQuotes) => tokens({ hasEscapes, hasAnsiQuotes })),
 ) as [[RegExp, RegExp], [RegExp, RegExp]];
 
+/** Returns the shape of a statement whose session's quoting is known. The time is linear in the length that is read. */
 export function statementShape(sql: string, { hasEscapes, hasAnsiQuotes } = DEFAULT_QUOTING): string {
-  const shape = sql
-    .slice(0, READ_LENGTH)
-    .replaceAll(
-      TOKENS[hasEscapes ? 1 : 0][hasAnsiQuotes ? 1 : 0],
-      (_, name?: string, comment?: string) => name ?? (comment === undefined ? '?' : ' '),
-    )
+  return shapeOf(sql, TOKENS[hasEscapes ? 1 : 0][hasAnsiQuotes ? 1 : 0], () => false);
+}
+
+/**
+ * Returns a shape that has no value in any `sql_mode`. It is for the process list, which does not show a session's mode. Double quotes
+ * count as values, and the shape ends with `...` at a string whose end depends on the mode.
+ */
+export function shapeInAnyMode(sql: string): string {
+  // Even a second backslash proves nothing, because in GBK or Shift JIS the first may be half of a character.
+  return shapeOf(sql, TOKENS[0][0], (value) => value.includes(`\\${value.charAt(0)}`));
+}
+
+/** @param hasUnclearEnd returns whether the server may have read on beyond this value */
+function shapeOf(sql: string, pattern: RegExp, hasUnclearEnd: (value: string) => boolean): string {
+  const text = sql.slice(0, READ_LENGTH);
+  let [masked, at] = ['', 0];
+  for (const { 0: token, 1: name, 2: comment, 3: bracket, index } of text.matchAll(pattern)) {
+    masked += text.slice(at, index);
+    at = index + token.length;
+    if (name !== undefined) masked += name;
+    else if (comment !== undefined && !mayEndInQuotes(comment)) masked += ' ';
+    else if ((comment ?? bracket) !== undefined) return shortened(`${generalized(masked)} ...`, LONGEST);
+    else if (hasUnclearEnd(token)) return shortened(`${generalized(`${masked}?`)} ...`, LONGEST);
+    else masked += '?';
+  }
+  return shortened(generalized(masked + text.slice(at)), LONGEST);
+}
+
+/** The server reads an executable comment as SQL, so what looks like its end may be part of a string. */
+function mayEndInQuotes(comment: string): boolean {
+  return /^\/\*M?!/.test(comment) && /['"`]/.test(comment.replaceAll(/'[^'\\]*'|"[^"\\]*"|`[^`]*`/g, ''));
+}
+
+/** Removes the differences that are left between statements once their values are masked. */
+function generalized(masked: string): string {
+  return masked
     .replaceAll(/[ \t\r\n]+/g, ' ')
     .replaceAll(/(?<=[(,=<>] ?)-\?/g, '?')
     // The length of a list and the number of rows are values too.
@@ -48,7 +85,6 @@ export function statementShape(sql: string, { hasEscapes, hasAnsiQuotes } = DEFA
     )
     .replace(/(\bsavepoint )\S+/i, '$1?')
     .trim();
-  return shortened(shape, LONGEST);
 }
 
 export function shortened(shape: string, longest: number): string {
