@@ -115,6 +115,9 @@ test('a statement of an unknown session is cut only where its meaning depends on
   const cases = {
     "UPDATE t SET home = 'C:\\', token = 'hunter'": 'UPDATE t SET home = ? ...',
     "UPDATE t SET gbk = '?\\\\' hunter'": 'UPDATE t SET gbk = ? ...',
+    "SELECT 1 AS `a?``, 'hunter', 2 AS `z`": 'SELECT ? AS `a ...',
+    "SELECT `a中``, 'hunter', `z`": 'SELECT `a ...',
+    'SELECT `café`, `名前` FROM t': 'SELECT `café`, `名前` FROM t',
     "SELECT [it's], 'hunter'": 'SELECT ...',
     "SELECT [a], \"b\" FROM t WHERE c = 'it''s\\n' AND d = 1": 'SELECT [a], ? FROM t WHERE c = ? AND d = ?',
   };

@@ -43,12 +43,21 @@ export function statementShape(sql: string, { hasEscapes, hasAnsiQuotes } = DEFA
 }
 
 /**
+ * The process list has a session's own bytes, with `?` for each that is not UTF-8. In GBK or Shift JIS, the second byte of a character
+ * may look like a backtick. One that ends a name in UTF-8 is told apart by what follows it.
+ */
+const HALF_CHARACTER = /\?`|[\u0080-\uFFFF]`[^\s,.;)=<>]/;
+
+/**
  * Returns a shape that has no value in any `sql_mode`. It is for the process list, which does not show a session's mode. Double quotes
  * count as values, and the shape ends with `...` at a string whose end depends on the mode.
  */
 export function shapeInAnyMode(sql: string): string {
-  // Even a second backslash proves nothing, because in GBK or Shift JIS the first may be half of a character.
-  return shapeOf(sql, TOKENS[0][0], (value) => value.includes(`\\${value.charAt(0)}`));
+  const unclear = sql.slice(0, READ_LENGTH).search(HALF_CHARACTER);
+  // Even a second backslash proves nothing, because the first may be half of a character too.
+  const hasUnclearEnd = (value: string): boolean => value.includes(`\\${value.charAt(0)}`);
+  const shape = shapeOf(unclear === -1 ? sql : sql.slice(0, unclear), TOKENS[0][0], hasUnclearEnd);
+  return unclear === -1 || shape.endsWith('...') ? shape : shortened(`${shape} ...`, LONGEST);
 }
 
 /** @param hasUnclearEnd returns whether the server may have read on beyond this value */
