@@ -77,6 +77,15 @@ test("a service with changesSchema is limited and named through the migrator's a
   );
 });
 
+test('prepared statements are reported before a service has reached its half, also beside a lack of connections', () => {
+  const warning = (used: number, connections = 1): string | undefined =>
+    connectionWarning({ used: connections, most: 550, prepared: { used, most: 1_000 } });
+  assert.equal(warning(450), undefined);
+  assert.match(warning(451) ?? '', /^over 45 % of 1000 allowed prepared statements .* raise database/);
+  assert.equal(warning(451), warning(999));
+  assert.match(warning(1_000, 550) ?? '', /max_connections; all 1000 allowed prepared .* every client/);
+});
+
 test('an account cannot have the name of a service or the migrator, nor an external database', () => {
   for (const name of ['web', 'migrator'])
     assert.throws(

@@ -14,6 +14,8 @@ import { timedQuery } from './timed-query.ts';
 export interface ConnectionUse extends LimitUse {
   /** The connections of each account, if there are enough for that to matter. */
   readonly byUser?: Readonly<Record<string, number>>;
+  /** The prepared statements of all connections. */
+  readonly prepared?: LimitUse;
 }
 
 export type DatabaseProbeResult =
@@ -27,8 +29,9 @@ export type DatabaseProbeResult =
 /** The error numbers for access denied and for an unknown database. */
 const refusals = new Set([1045, 1044, 1049, 1698]);
 const TOO_MANY_CONNECTIONS = 1040;
-const CONNECTION_USE = `SELECT VARIABLE_VALUE - 1 AS used, @@max_connections AS most
-  FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'THREADS_CONNECTED'`;
+const CONNECTION_USE = `SELECT SUM(IF(VARIABLE_NAME = 'THREADS_CONNECTED', VARIABLE_VALUE - 1, 0)) AS used, @@max_connections AS most,
+    SUM(IF(VARIABLE_NAME = 'PREPARED_STMT_COUNT', VARIABLE_VALUE, 0)) AS prepared, @@max_prepared_stmt_count AS mostPrepared
+  FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('THREADS_CONNECTED', 'PREPARED_STMT_COUNT')`;
 const BY_USER = 'SELECT USER AS user, COUNT(*) AS used FROM information_schema.PROCESSLIST GROUP BY USER';
 
 /**
@@ -86,7 +89,11 @@ async function connectionUse(
   try {
     await skipCausalReads(connection, timeout);
     const [row] = await timedQuery(connection, { sql: CONNECTION_USE, timeout });
-    const use = { used: Number(row?.['used']), most: Number(row?.['most']) };
+    const use = {
+      used: Number(row?.['used']),
+      most: Number(row?.['most']),
+      prepared: { used: Number(row?.['prepared']), most: Number(row?.['mostPrepared']) },
+    };
     if (use.used < byUserFrom) return use;
     const rows = await timedQuery(connection, { sql: BY_USER, timeout });
     return {

@@ -1,4 +1,4 @@
-/** What `status` says on a machine about an instance that fails its requests, and about the database's connections. */
+/** What `status` says on a machine about an instance that fails its requests, and about the database's connections and prepared statements. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
@@ -10,7 +10,7 @@ const FILE = `name: shop
 services:
   web: { run: exec node web.cjs, instances: { min: 2 }, health: { ready: /ready } }
 router: { port: 0 }
-database: { topology: single, memory: 32Mi, settings: { max_connections: 20 } }
+database: { topology: single, memory: 32Mi, settings: { max_connections: 20, max_prepared_stmt_count: 100 } }
 `;
 
 /** The instance that gets `/break` fails from then on. */
@@ -45,6 +45,25 @@ test('the status names a failing instance and a database that runs out of connec
       });
       await connections.disposeAsync();
       await eventually('it has room', async () => !(await says(/max_connections/)));
+    },
+  );
+
+  await t.test(
+    'prepared statements are reported until their limit is raised, which needs no restart',
+    async () => {
+      const connection = await createConnection(connectionOptions(await (await fetch(url)).text()));
+      await using connections = new AsyncDisposableStack();
+      connections.defer(() => connection.end());
+      for (let n = 0; n < 46; n += 1) await connection.prepare(`SELECT ${n}, ?`);
+      await eventually('it warns', () => says(/over 45 % of 100 allowed prepared statements/));
+      const before = app.pids();
+      await app.edit(', max_prepared_stmt_count: 100', '');
+      await app.must('up', '--detach');
+      assert.deepEqual((await connection.query('SELECT @@max_prepared_stmt_count AS most'))[0], [
+        { most: 32_764 },
+      ]);
+      await eventually('it has room', async () => !(await says(/prepared statements/)));
+      assert.deepEqual(app.pids(), before);
     },
   );
 

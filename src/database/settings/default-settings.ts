@@ -5,6 +5,8 @@ import { dynamicSettings } from './restart-settings.ts';
 
 /** The value at a start, and the least that a service may use by default. account-limits.ts raises it. */
 export const MAX_CONNECTIONS = 500;
+/** Twice MariaDB's default. The SQL proxy gives one service at most half, so a lone service gets as many as on a stock server. */
+const MAX_PREPARED_STATEMENTS = 32_764;
 /** This entry of the published settings is no variable. It holds the policy of account-limits.ts. */
 export const POLICY_KEY = 'holdfast_accounts';
 /** MariaDB's default. The init file and Holdfast's own sessions are written for it. */
@@ -47,6 +49,7 @@ export function globalVariables({
 }: SettingsInput): DatabaseSettings {
   const { [POLICY_KEY]: _, ...own } = dynamicSettings(settings);
   return {
+    max_prepared_stmt_count: String(MAX_PREPARED_STATEMENTS),
     ...queryLogFiles(own),
     ...ioCapacity(memory, own),
     ...(isMember ? { sql_mode: MEMBER_SQL_MODE } : {}),
