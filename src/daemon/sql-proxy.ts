@@ -43,8 +43,6 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
   const routes = new Routes({
     sourceAt: (agent) =>
       agent.port === OWN_NEWS.port ? single : remoteNews(agent, () => accounts().migrator.password),
-    formerAddress: (role) =>
-      'former' in target.servers ? { host: HOST, port: target.servers.former[role] } : undefined,
     clock,
     log,
   });

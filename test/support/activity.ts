@@ -93,7 +93,9 @@ export async function blockerIsShownAndEnded(shop: Shop): Promise<void> {
   // The second in the queue waits for the holder too, and so does a reader, which has no transaction id.
   const queued = sql(shop, 'queued', 'SELECT id FROM orders WHERE id = 7 LOCK IN SHARE MODE');
   await until('both wait', async () => (await top(shop)).connections[0]?.blocks.length === 2);
-  assert.deepEqual((await top(shop)).connections.at(-1)?.waitsFor, waiter.waitsFor);
+  // The SQL proxy's own short connections may be listed too.
+  const second = (await top(shop)).connections.find(({ statement }) => statement.endsWith('SHARE MODE'));
+  assert.deepEqual(second?.waitsFor, waiter.waitsFor);
   const text = await must(shop, 'database', 'top');
   assert.doesNotMatch(text, /hunter/);
   await must(shop, 'database', 'kill', /holdfast database kill (\S+)/.exec(text)?.[1] ?? assert.fail(text));

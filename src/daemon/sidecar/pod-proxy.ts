@@ -23,10 +23,6 @@ export async function serveSqlProxy(
 ): Promise<void> {
   const routes = new Routes({
     sourceAt: (agent) => remoteNews(agent, () => direct.password),
-    formerAddress: (role) => ({
-      host: direct.host,
-      port: role === 'reads' ? PORTS.databaseReads : direct.port,
-    }),
     clock,
     log,
   });

@@ -3,10 +3,9 @@
  * moment, pause, and try again. They pause on the server, where `database top` can see what they want. Pure.
  */
 
-/** How long one attempt of `withLockRetries` waits, and how long it then lets the readers through, in seconds. */
+/** How long an `attemptSql` waits, and how long it then lets the readers through, in seconds. */
 const WAIT_SECONDS = 2;
-const PAUSE_SECONDS = 2;
-const LOCK_WAIT_TIMEOUT = 1205;
+export const PAUSE_SECONDS = 2;
 /** The tables' names are within this many bytes. */
 const NAMED_BYTES = 1_000;
 const PAUSE = /^DO SLEEP\([\d.]+\), 'blocked', x'([0-9a-f]*)'$/;
@@ -23,18 +22,10 @@ export function pausedStatement(sql: string): string | undefined {
 }
 
 /**
- * Returns a statement that the server retries by itself until the session's `lock_wait_timeout` has passed. The binary log has only
- * the original. As a hex literal, the text needs no escaping in any character set or `sql_mode`.
+ * Returns one attempt at a schema change. The binary log has only the original, so replicas do not get the short timeout. As a hex
+ * literal, the text needs no escaping in any character set or `sql_mode`.
  */
-export function withLockRetries(statement: Buffer): string {
-  const text = `x'${statement.toString('hex')}'`;
-  return `BEGIN NOT ATOMIC DECLARE seconds_left INT DEFAULT @@lock_wait_timeout; attempts: LOOP BEGIN
-    DECLARE EXIT HANDLER FOR ${LOCK_WAIT_TIMEOUT} BEGIN
-      SET seconds_left = seconds_left - ${WAIT_SECONDS + PAUSE_SECONDS};
-      IF seconds_left < 0 THEN RESIGNAL; END IF;
-      ${pauseSql(statement, PAUSE_SECONDS)};
-    END;
-    SET STATEMENT lock_wait_timeout = ${WAIT_SECONDS} FOR EXECUTE IMMEDIATE ${text};
-    LEAVE attempts;
-  END; END LOOP; END`;
+export function attemptSql(statement: Buffer): string {
+  const timeout = `lock_wait_timeout = LEAST(@@lock_wait_timeout, ${WAIT_SECONDS})`;
+  return `SET STATEMENT ${timeout} FOR EXECUTE IMMEDIATE x'${statement.toString('hex')}'`;
 }

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { LoginChannel } from './client-login.ts';
 import { ClientInput, isWhole, LONGEST_HELD } from './protocol/client-input.ts';
+import { Compression } from './protocol/compression.ts';
 import { ProtocolError } from './protocol/packets.ts';
 
 export interface ClientEvents {
@@ -17,19 +18,19 @@ export class ClientConnection implements LoginChannel {
   readonly isEncrypted: boolean;
   readonly #socket: Socket;
   #reading: PromiseWithResolvers<void> | undefined;
-  /** The client will send nothing more. */
-  hasEnded = false;
+  #compression: Compression | undefined;
+  #hasEnded = false;
 
   constructor({ socket, isEncrypted }: { socket: Socket; isEncrypted: boolean }, events: ClientEvents) {
     this.#socket = socket;
     this.isEncrypted = isEncrypted;
     const onInput = (): void => (this.#reading === undefined ? events.onInput() : this.#reading.resolve());
     const onEnd = (): void => {
-      this.hasEnded = true;
+      this.#hasEnded = true;
       onInput();
     };
     socket.on('data', (chunk: Buffer) => {
-      this.input.push(chunk);
+      (this.#compression ?? this.input).push(chunk);
       onInput();
       if (this.input.size >= LONGEST_HELD) socket.pause();
     });
@@ -41,6 +42,11 @@ export class ClientConnection implements LoginChannel {
     socket.resume();
   }
 
+  /** Whether the client will send nothing more than `input` has. */
+  get hasEnded(): boolean {
+    return this.#hasEnded && this.#compression?.hasFrame !== true;
+  }
+
   /** Whether the last bytes that were written are still in their buffer. */
   get isWriting(): boolean {
     return this.#socket.writableLength > 0;
@@ -50,13 +56,27 @@ export class ClientConnection implements LoginChannel {
     return this.#socket.writableNeedDrain;
   }
 
-  write(bytes: Buffer): void {
-    this.#socket.write(bytes);
+  compress(): void {
+    this.#compression ??= new Compression();
   }
 
-  /** Called when input has been used. */
-  readOn(): void {
-    if (this.input.size < LONGEST_HELD && this.#socket.isPaused()) this.#socket.resume();
+  write(bytes: Buffer): void {
+    this.#socket.write(this.#compression?.frame(bytes) ?? bytes);
+  }
+
+  /**
+   * Fills `input` up to its limit.
+   * @returns whether it has grown at once
+   * @throws ProtocolError
+   */
+  readOn(): boolean {
+    if (this.input.size >= LONGEST_HELD) return false;
+    if (this.#compression?.hasFrame === true) {
+      this.input.push(this.#compression.next());
+      return true;
+    }
+    if (this.#socket.isPaused()) this.#socket.resume();
+    return false;
   }
 
   async read(): Promise<Buffer> {
@@ -66,6 +86,7 @@ export class ClientConnection implements LoginChannel {
         this.input.drop(next);
         return next;
       }
+      if (this.readOn()) continue;
       if (next !== undefined || this.hasEnded)
         throw new ProtocolError('the client has not finished its login');
       this.#reading = Promise.withResolvers();

@@ -14,12 +14,14 @@ import {
   isTokenFor,
   newScramble,
   parseLogin,
+  unsupportedIn,
   type Greeting,
   type Login,
   type LoginRequest,
   type PasswordHashes,
 } from './protocol/handshake.ts';
 import { HEADER, packet, ProtocolError, ServerError } from './protocol/packets.ts';
+import { accessDenied, unsupported } from './proxy-errors.ts';
 import { withoutLabel, type InstanceLabel } from './statistics/instance-label.ts';
 
 export interface Passwords {
@@ -45,8 +47,8 @@ export interface Admission {
 export class LoginRefused extends ServerError {
   readonly sequence: number;
 
-  constructor(user: string, sequence: number) {
-    super(1045, '28000', `Access denied for user '${user.slice(0, 128)}'@'localhost' (using password: YES)`);
+  constructor({ code, sqlState, message }: ServerError, sequence: number) {
+    super(code, sqlState, message);
     this.sequence = sequence;
   }
 }
@@ -81,12 +83,11 @@ export class ClientLogin implements LoginChannel {
       await this.#startTls();
       response = await this.read();
     }
+    const sequence = response.readUInt8(3) + 1;
+    const lacking = unsupportedIn(response.subarray(HEADER));
+    if (lacking !== undefined) throw new LoginRefused(unsupported(lacking), sequence);
     const request = parseLogin(response.subarray(HEADER), greeting);
-    return authenticate(
-      this,
-      { ...request, scramble: greeting.scramble, sequence: response.readUInt8(3) + 1 },
-      passwords,
-    );
+    return authenticate(this, { ...request, scramble: greeting.scramble, sequence }, passwords);
   }
 
   write(bytes: Buffer): void {
@@ -149,7 +150,7 @@ export async function authenticate(
     [token, sequence] = [response.subarray(HEADER), response.readUInt8(3) + 1];
     password = matching();
   }
-  if (password === undefined) throw new LoginRefused(login.user, sequence);
+  if (password === undefined) throw new LoginRefused(accessDenied(login.user), sequence);
   const proof =
     channel.isEncrypted && identity ? certificateProof(password, scramble, identity.fingerprint) : undefined;
   return { login: { ...login, user: passwords.account ?? user }, label, scramble, sequence, proof };

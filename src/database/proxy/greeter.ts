@@ -2,6 +2,7 @@
  * Finds the greeting for a new client. It is that of a real server, so the version and the connection's id are the server's own. Drivers
  * allow a login only a few seconds, so during a longer pause the client gets an earlier greeting, and its first statement waits instead.
  */
+import type { ConnectionIds } from './connection-ids.ts';
 import { newScramble, type Greeting } from './protocol/handshake.ts';
 import type { Role } from './routing/news.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -29,7 +30,7 @@ export class Greeter {
   }
 
   /** @throws ServerError that the client is to get */
-  async welcome(role: Role, hasLeft: () => boolean): Promise<Welcome> {
+  async welcome(role: Role, ids: ConnectionIds, hasLeft: () => boolean): Promise<Welcome> {
     const { waiting } = this.#host;
     const { promise, resolve, reject } = Promise.withResolvers<Welcome>();
     let server: ServerConnection | undefined;
@@ -37,7 +38,7 @@ export class Greeter {
       if (hasLeft()) return reject(new Error('the client has left'));
       if (this.#last !== undefined && waiting.isLongForLogin(attempt))
         return resolve({ greeting: { ...this.#last, scramble: newScramble() }, server: undefined });
-      const next = this.#replacement(server, role);
+      const next = this.#replacement(server, role, ids);
       if (next === undefined) return;
       server = next;
       next.greeting.then(
@@ -59,13 +60,17 @@ export class Greeter {
   }
 
   /** Returns a new connection, unless the present one may still greet. */
-  #replacement(present: ServerConnection | undefined, role: Role): ServerConnection | undefined {
+  #replacement(
+    present: ServerConnection | undefined,
+    role: Role,
+    ids: ConnectionIds,
+  ): ServerConnection | undefined {
     const { routes } = this.#host;
     const verdict = present && routes.verdict(present.route, role, true);
     if (typeof verdict === 'object') present?.cut(verdict.cut);
     const route = present?.isOpen === true ? undefined : routes.choose(role);
     if (route === undefined) return undefined;
-    const server = this.#host.connect(route);
+    const server = this.#host.connect(route, ids);
     server.onLost = () => routes.noteRefusal(route);
     return server;
   }

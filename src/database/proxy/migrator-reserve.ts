@@ -2,7 +2,7 @@
  * A service with `changesSchema` logs in as the migrator, so that its routines and views have the same definer as those of a migration. The
  * server cannot tell the two apart, so the proxy keeps such a service from taking the account's last connections.
  */
-import { firstRow, ServerError } from './protocol/packets.ts';
+import { ServerError } from './protocol/packets.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /** An account sees its own connections. */
@@ -21,9 +21,9 @@ export class MigratorReserve {
    * @param sessions how many the proxy has, including the one that has just logged in to `server`
    * @throws ServerError if that has taken a reserved connection
    */
-  async check(server: ServerConnection, capabilities: number, sessions: number, now: number): Promise<void> {
+  async check(server: ServerConnection, sessions: number, now: number): Promise<void> {
     if (sessions <= Math.max(ALWAYS_ALLOWED, now < this.#allowed.until ? this.#allowed.sessions : 0)) return;
-    const [limit = 0, used = 0] = firstRow((await server.query(USE)).bytes, capabilities).map(Number);
+    const [limit = 0, used = 0] = (await server.row(USE)).map(Number);
     const free =
       limit === 0 ? Infinity : limit - Math.min(Math.ceil(limit * RESERVE.share), RESERVE.most) - used;
     if (free < 0)

@@ -1,15 +1,34 @@
 /** Finds out what a client's command is about. Pure. */
 import { quotedName } from '../accounts.ts';
-import { textOf, type ClientCommand } from './command-flight.ts';
 import { softened } from './kill-text.ts';
 import { isWhole } from './protocol/client-input.ts';
 import { command, COMMAND, HEADER, ProtocolError } from './protocol/packets.ts';
-import { ID_AT, LAST_PREPARED } from './state/prepared-statement.ts';
+import {
+  ID_AT,
+  LAST_PREPARED,
+  type Preparation,
+  type PreparedStatement,
+} from './state/prepared-statement.ts';
 import type { SessionState } from './state/session-state.ts';
-import { traitsOf, UNREAD, type Traits } from './state/statement-traits.ts';
+import { traitsOf, traitsOfProgram, type Traits } from './state/statement-traits.ts';
+
+export interface ClientCommand {
+  readonly code: number;
+  /** The whole packet, or the beginning of a long command. */
+  readonly bytes: Buffer;
+  readonly isWhole: boolean;
+  /** Set if the command runs statements. */
+  readonly traits?: Traits | undefined;
+  /** The prepared statement that it is about. */
+  readonly statement?: PreparedStatement | undefined;
+  /** Set for a `PREPARE`. */
+  readonly preparation?: Preparation;
+  /** The packet to send instead. */
+  readonly rewritten?: Buffer;
+}
 
 /** These name a prepared statement. */
-const ABOUT_STATEMENT = new Set<number>([
+export const ABOUT_STATEMENT: ReadonlySet<number> = new Set([
   COMMAND.execute,
   COMMAND.bulkExecute,
   COMMAND.longData,
@@ -31,23 +50,23 @@ export class CommandReader {
     const plain = { code, bytes, isWhole: whole };
     if (ABOUT_STATEMENT.has(code)) return this.#aboutStatement(plain, state);
     if (code === COMMAND.prepare) return this.#preparation(plain, state);
-    return code === COMMAND.initDb ? { ...plain, traits: schemaChange(textOf(plain)) } : plain;
+    return code === COMMAND.initDb
+      ? { ...plain, traits: traitsOf(`USE ${quotedName(textOf(plain))}`, true) }
+      : plain;
   }
 
-  #aboutStatement({ code, bytes, isWhole }: ClientCommand, { journal }: SessionState): ClientCommand {
+  #aboutStatement({ code, bytes, isWhole }: ClientCommand, { statements }: SessionState): ClientCommand {
     if (bytes.length < ID_AT + 4) throw new ProtocolError('a command names no statement');
     const id = bytes.readUInt32LE(ID_AT);
-    const statement = journal.statement(id === LAST_PREPARED ? this.#lastId : id);
-    // The server may have given this id to another statement, and gives 0 to none.
-    if (statement === undefined) bytes.writeUInt32LE(0, ID_AT);
+    const statement = statements.get(id === LAST_PREPARED ? this.#lastId : id);
     const runs = code === COMMAND.execute || code === COMMAND.bulkExecute;
     return { code, bytes, isWhole, statement, traits: runs ? statement?.traits : undefined };
   }
 
   #preparation(plain: ClientCommand, state: SessionState): ClientCommand {
-    this.#lastId = (this.#lastId % (LAST_PREPARED - 1)) + 1;
+    do this.#lastId = (this.#lastId % (LAST_PREPARED - 1)) + 1;
+    while (state.statements.has(this.#lastId));
     const traits = traitsIn(plain.bytes, state);
-    if (!plain.isWhole) state.pin('it has prepared a statement that is too long to keep');
     if (!plain.isWhole || !hasKill(traits))
       return { ...plain, preparation: { id: this.#lastId, sql: textOf(plain), traits } };
     const sql = softened(textOf(plain), state.hasEscapes, (id) => id);
@@ -60,15 +79,17 @@ export class CommandReader {
 }
 
 function traitsIn(bytes: Buffer, { hasEscapes }: SessionState): Traits {
-  return isWhole(bytes) ? traitsOf(textOf({ bytes }), hasEscapes) : UNREAD;
+  return isWhole(bytes) ? traitsOf(textOf({ bytes }), hasEscapes) : traitsOfProgram('');
 }
 
 /** A program is searched for a kill each time, which is cheap beside its run. */
 export function hasKill({ statements }: Traits): boolean {
-  return statements.some(({ kind }) => kind === 'kill' || kind === 'program');
+  return statements.some(
+    ({ kind, piece }) => kind === 'kill' || (kind === 'program' && piece?.code.includes('kill')),
+  );
 }
 
-function schemaChange(name: string): Traits {
-  const setting = { sql: `USE ${quotedName(name)}`, key: 'use', readsVariables: false, affectsParsing: true };
-  return { statements: [{ kind: 'setting', setting }], isSuspect: false };
+/** Returns the bytes that a command's text has, or its schema's name. */
+export function textOf({ bytes }: Pick<ClientCommand, 'bytes'>): string {
+  return bytes.toString('latin1', HEADER + 1);
 }

@@ -1,6 +1,7 @@
 /** One connection from the proxy to a server. */
-import { connect, type Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { messageOf } from '../../base/errors.ts';
 import {
   changeUserPayload,
@@ -20,11 +21,20 @@ import {
   HEADER,
   MARKER,
   packet,
+  resultColumns,
+  resultRows,
+  textValues,
+  type Completion,
+  type FirstRow,
+  type Row,
   type ServerError,
 } from './protocol/packets.ts';
 import { ResponseReader, type Receiver, type Shape } from './protocol/response-reader.ts';
+import { SERVER_LACKS_TLS } from './proxy-errors.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import type { Route } from './routing/route-table.ts';
+import { ServerStatements } from './server-statements.ts';
+import { closing, LAST_PREPARED, withId, type PreparedStatement } from './state/prepared-statement.ts';
 
 /** The connection has ended. */
 export class ServerLost extends Error {}
@@ -41,6 +51,15 @@ const LONGEST_OWN_RESPONSE = 4 << 20;
 /** After this many ms of silence, the system checks whether the server still exists. */
 const KEEPALIVE = 30_000;
 
+/**
+ * After a switchover all sessions connect at once. What does not fit into a server's `back_log` may look connected and never be greeted.
+ * So only this many wait for a greeting at a time, and one that has waited for this many ms tries again.
+ */
+const MOST_OPENING = 32;
+const GREETING_PATIENCE = 1_000;
+const openings = new WeakMap<Route, LimitFunction>();
+const UNCONNECTED = new Socket().destroy();
+
 /** It has an empty list of certificate authorities, so that the system's are not loaded. */
 let clientContext: SecureContext | undefined;
 /** Resuming saves the certificate's signature, for applications that connect for each request. */
@@ -50,19 +69,27 @@ const ignore = (): void => undefined;
 
 export interface OwnResponse {
   readonly bytes: Buffer;
-  /** The status after its last result. */
-  readonly status: number;
-  readonly statementId: number;
+  /** Its last result. */
+  readonly result: Completion;
+}
+
+export interface ConnectOptions {
+  /** Whether to use TLS. The servers' certificates are self-signed, so it does not verify them. */
+  readonly isEncrypted: boolean;
+  /** Reserves the id in the server's greeting. If that is taken, the connection is opened again and gets the next one. */
+  readonly claim?: ((id: number) => boolean) | undefined;
 }
 
 export class ServerConnection {
   readonly route: Route;
   readonly greeting: Promise<Greeting>;
-  readonly #isEncrypted: boolean;
+  readonly statements = new ServerStatements();
+  readonly #options: ConnectOptions;
   readonly #buffers = new ReadBuffers();
   readonly #pending = new Set<(error: Error) => void>();
-  #socket: Socket;
+  #socket = UNCONNECTED;
   #reader = new ResponseReader(CAPABILITY.sessionTrack);
+  #capabilities = 0;
   #deferred: Buffer | undefined;
   /** Why it has ended. */
   #lost: string | undefined;
@@ -72,21 +99,32 @@ export class ServerConnection {
   onLost = (_reason: string): void => undefined;
   onDrain = (): void => undefined;
 
-  /** @param isEncrypted whether to use TLS. The servers' certificates are self-signed, so it does not verify them. */
-  constructor(route: Route, isEncrypted: boolean) {
+  constructor(route: Route, options: ConnectOptions) {
     this.route = route;
-    this.#isEncrypted = isEncrypted;
+    this.#options = options;
     route.sessions += 1;
-    const address = { host: route.host, port: route.news?.port ?? 0 };
-    const options = { ...address, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE };
-    this.#socket = this.#watch(connect({ ...options, onread: this.#reading() }));
-    this.greeting = this.#receive('one-packet').then(({ bytes }) => {
+    this.greeting = openings.getOrInsertComputed(route, () => pLimit(MOST_OPENING))(() => this.#greet());
+    // Its owner may have given up before it waits for this.
+    this.greeting.catch(ignore);
+  }
+
+  async #greet(): Promise<Greeting> {
+    let timer: NodeJS.Timeout | undefined;
+    const open = (patience: number): void => {
+      if (this.#lost !== undefined) return;
+      const address = { host: this.route.host, port: this.route.news?.port ?? 0 };
+      const options = { ...address, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE };
+      this.#socket.destroy();
+      this.#socket = this.#watch(connect({ ...options, onread: this.#reading() }));
+      timer = setTimeout(open, patience, 2 * patience);
+    };
+    for (;;) {
+      open(GREETING_PATIENCE);
+      const { bytes } = await this.#receive('one-packet').finally(() => clearTimeout(timer));
       const greeting = parseGreeting(bytes.subarray(HEADER));
       this.id = greeting.connectionId;
-      return greeting;
-    });
-    // Its owner may have given up before it waits for this.
-    this.greeting.catch(() => undefined);
+      if (this.#lost === undefined && this.#options.claim?.(this.id) !== false) return greeting;
+    }
   }
 
   get isOpen(): boolean {
@@ -139,6 +177,7 @@ export class ServerConnection {
     const request = this.isLoggedIn
       ? packet(0, changeUserPayload(login, token))
       : await this.#loginPacket(login, token);
+    this.statements.clear();
     let { bytes } = await this.request(request, 'one-packet');
     // During a rotation an account has several passwords, and the server asks again for each.
     while (bytes[HEADER] === MARKER.eof) {
@@ -151,9 +190,9 @@ export class ServerConnection {
 
   async #loginPacket(login: Login, token: Buffer): Promise<Buffer> {
     this.#reader = new ResponseReader(login.capabilities);
-    // A single server of the previous release has no certificate.
-    if (!this.#isEncrypted || ((await this.greeting).capabilities & CAPABILITY.ssl) === 0)
-      return packet(1, loginPayload(login, token, false));
+    this.#capabilities = login.capabilities;
+    if (!this.#options.isEncrypted) return packet(1, loginPayload(login, token, false));
+    if (((await this.greeting).capabilities & CAPABILITY.ssl) === 0) throw SERVER_LACKS_TLS;
     const tls = await import('node:tls');
     const secureContext = (clientContext ??= tls.createSecureContext({ ca: [] }));
     if (this.#lost !== undefined) throw new ServerLost(this.#lost);
@@ -170,10 +209,9 @@ export class ServerConnection {
     return packet(2, loginPayload(login, token, true));
   }
 
-  /** Sends a client's command. */
-  send(bytes: Buffer, receiver: Receiver): void {
+  /** The receiver gets the response to the next command that is written. */
+  expect(receiver: Receiver): void {
     this.#reader.expect(receiver);
-    this.write(bytes);
   }
 
   write(bytes: Buffer): void {
@@ -215,27 +253,63 @@ export class ServerConnection {
     return this.request(command(COMMAND.query, sql));
   }
 
-  #receive(shape: Shape): Promise<OwnResponse> {
+  async rows(sql: string): Promise<Row[]> {
+    return resultRows((await this.query(sql)).bytes, this.#capabilities).map(textValues);
+  }
+
+  /** Returns the first row, or no values without one. */
+  async row(sql: string): Promise<Row> {
+    return (await this.rows(sql))[0] ?? [];
+  }
+
+  async firstRow(sql: string): Promise<FirstRow> {
+    const { bytes } = await this.query(sql);
+    return {
+      row: resultRows(bytes, this.#capabilities).map(textValues)[0] ?? [],
+      columns: resultColumns(bytes),
+    };
+  }
+
+  /** Runs a statement as text, or with the parameters of a client's execution. */
+  async run(sql: string, execution: Buffer | undefined): Promise<OwnResponse> {
+    if (execution === undefined) return this.query(sql);
+    // A failed prepare leaves no last statement, so the two commands after it then find none.
+    const prepared = this.prepare(sql);
+    const executed = this.request(withId(Buffer.from(execution), LAST_PREPARED));
+    this.write(closing(LAST_PREPARED));
+    return (await Promise.all([prepared, executed]))[1];
+  }
+
+  /** @param statement the client's statement that it stands for on this connection */
+  prepare(sql: string, statement?: PreparedStatement): Promise<OwnResponse> {
+    const response = this.#receive('prepared', statement);
+    response.catch((error: unknown) => this.statements.noteFailure(error));
+    this.write(command(COMMAND.prepare, sql));
+    return response;
+  }
+
+  #receive(shape: Shape, statement?: PreparedStatement): Promise<OwnResponse> {
     if (this.#lost !== undefined) return Promise.reject(new ServerLost(this.#lost));
     return new Promise((resolve, reject) => {
       const parts: Buffer[] = [];
-      const response = { length: 0, status: 0, statementId: 0, error: undefined as ServerError | undefined };
+      let length = 0;
+      let result: Completion = { affectedRows: 0, insertId: 0, status: 0, warnings: 0 };
+      let failure: ServerError | undefined;
       this.#pending.add(reject);
       this.#reader.expect({
         shape,
         onData: (bytes) => {
           parts.push(Buffer.from(bytes));
-          response.length += bytes.length;
-          if (response.length > LONGEST_OWN_RESPONSE) this.cut('a response is too long');
+          length += bytes.length;
+          if (length > LONGEST_OWN_RESPONSE) this.cut('a response is too long');
         },
-        onResult: ({ status }) => void (response.status = status),
-        onPrepared: (id) => (response.statementId = id),
-        onError: (error) => (isFarewell(error) ? this.cut(error.message) : void (response.error = error)),
+        onResult: (last) => void (result = last),
+        onPrepared: (id) => (statement === undefined ? id : this.statements.add(statement, id)),
+        onError: (error) => (isFarewell(error) ? this.cut(error.message) : void (failure = error)),
         onEnd: () => {
           this.#pending.delete(reject);
-          if (response.error === undefined)
-            resolve({ ...response, bytes: parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts) });
-          else reject(response.error);
+          if (failure === undefined) resolve({ result, bytes: Buffer.concat(parts) });
+          else reject(failure);
         },
       });
     });

@@ -1,12 +1,15 @@
 /** What the proxy provides to its sessions. */
 import type { Passwords } from './client-login.ts';
-import type { CommandFlight } from './command-flight.ts';
+import type { ConnectionIds } from './connection-ids.ts';
 import type { Login } from './protocol/handshake.ts';
 import type { Role } from './routing/news.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
+import type { RunningCommand } from './running-command.ts';
 import type { ServerConnection } from './server-connection.ts';
+import type { Phase } from './session-phase.ts';
 import type { SessionState } from './state/session-state.ts';
+import type { StatementBudget } from './statement-budget.ts';
 import type { InstanceLabel } from './statistics/instance-label.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
@@ -14,7 +17,7 @@ import type { WaitingRoom } from './waiting-room.ts';
  * What can happen to a connection:
  * - `moved`: it has left its server, and the client notices at most a pause.
  * - `rolled_back`: it has lost a transaction.
- * - `closed`: its server has gone, and it could not move.
+ * - `closed`: it could not move, or would have differed on the next server.
  * - `failed`: a bad packet or a server's refusal has ended it.
  * - `timed_out`, `rejected`: it has waited too long, or too many others wait.
  */
@@ -23,7 +26,10 @@ export type ProxyEvent = (typeof EVENTS)[number];
 
 /** A session as the proxy and other sessions see it. */
 export interface SessionView {
+  /** The id in its client's greeting, and all by which the client may know it. */
   readonly id: number;
+  readonly ids: ConnectionIds;
+  readonly phase: Phase['kind'];
   readonly role: Role;
   readonly login: Login;
   readonly label: InstanceLabel | undefined;
@@ -38,14 +44,18 @@ export interface SessionHost {
   readonly routes: Routes;
   readonly waiting: WaitingRoom;
   readonly passwords: Passwords;
-  connect(route: Route): ServerConnection;
+  readonly clock: () => number;
+  readonly budget: StatementBudget;
+  /** @param ids gets the connection's id, if it is a session's */
+  connect(route: Route, ids?: ConnectionIds): ServerConnection;
+  hasHidingCode(session: SessionView): Promise<boolean>;
   find(id: number): SessionView | undefined;
   /** With a reason, the event is logged too. */
   count(event: ProxyEvent, session?: SessionView, reason?: string): void;
   /** @throws ServerError if a session that has just logged in must not keep its connection */
   admit(session: SessionView, server: ServerConnection): Promise<void>;
-  /** A server has responded to a client's command. */
-  onResponse(session: SessionView, flight: CommandFlight): void;
+  /** Counts a command that has ended or was abandoned. */
+  record(session: SessionView, running: RunningCommand, hasSucceeded: boolean): void;
   /** A session has left its server, which a drain may have waited for. */
   onSessionLeft(): void;
   onSessionClosed(session: SessionView): void;

@@ -1,26 +1,30 @@
 /** Sends a client's `KILL` to the connection that it means, which may be on another server or on none. */
-import { textOf, type ClientCommand } from './command-flight.ts';
 import { killSql, parseKill, softened, type Kill } from './kill-text.ts';
-import { command, COMMAND, errorPacket, HEADER, okPacket, ServerError } from './protocol/packets.ts';
+import { withOwnConnection } from './own-connection.ts';
+import { command, COMMAND, HEADER, okPacket, ServerError } from './protocol/packets.ts';
 import { notOwner, unknownThread } from './proxy-errors.ts';
-import { hasKill } from './read-command.ts';
+import { hasKill, textOf, type ClientCommand } from './read-command.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { SessionHost, SessionView } from './session-host.ts';
 import { isOneOfSeveral } from './routing/route-table.ts';
 
-/** The timeout of a kill on another server, in ms. */
-const TIMEOUT = 10_000;
 /** No server has a connection with this id. */
 const NOBODY = 0;
 
-/** Returns the command to send instead, or the response to give. Any other command gives undefined. */
-export function killFor(
+export function mayKill({ code, traits, isWhole }: ClientCommand): boolean {
+  return code === COMMAND.processKill || (traits !== undefined && isWhole && hasKill(traits));
+}
+
+/**
+ * Returns the command to send instead, or the response to give. Any other command gives undefined.
+ * @throws ServerError that the client is to get
+ */
+export async function killFor(
   killer: SessionView,
   sent: ClientCommand,
   host: SessionHost,
-): ClientCommand | Promise<Buffer> | undefined {
-  if (sent.code !== COMMAND.processKill && (sent.traits === undefined || !hasKill(sent.traits)))
-    return undefined;
+): Promise<ClientCommand | Buffer | undefined> {
+  if (!mayKill(sent)) return undefined;
   const kill = killIn(sent, killer);
   if (kill !== undefined) return killOne(killer, sent, kill, host);
   if (sent.code !== COMMAND.query) return undefined;
@@ -37,8 +41,8 @@ function killOne(
   host: SessionHost,
 ): ClientCommand | Promise<Buffer> {
   const [victim, id] = [host.find(kill.id), idBeside(killer, kill.id, host)];
-  if (victim !== undefined && victim !== killer) return killOther(killer, victim, kill, host).catch(refusal);
-  if (id === NOBODY) return Promise.resolve(refusal(unknownThread(kill.id)));
+  if (victim !== undefined && victim !== killer) return killOther(killer, victim, kill, host);
+  if (id === NOBODY) throw unknownThread(kill.id);
   killer.isKilled ||= victim === killer && kill.scope === 'CONNECTION';
   return instead(sent, killSql(kill, id));
 }
@@ -78,7 +82,9 @@ async function killOther(
   const { server } = victim;
   victim.isKilled ||= kill.scope === 'CONNECTION';
   victim.interrupt();
-  if (server?.isLoggedIn === true) await killOn(server, killer, kill, host);
+  // The proxy's own statements in that session must not be cancelled.
+  const isKilled = kill.scope === 'CONNECTION' || victim.phase === 'running';
+  if (isKilled && server?.isLoggedIn === true) await killOn(server, killer, kill, host);
   if (kill.scope === 'CONNECTION') victim.close();
   return okPacket(1, killer.state.status);
 }
@@ -91,22 +97,10 @@ async function killOn(
 ): Promise<void> {
   const sql = killSql(kill, victim.id);
   if (killer.server?.route === victim.route) return void (await killer.server.query(sql));
-  const [password] = host.passwords(killer.login.user);
-  const other = host.connect(victim.route);
-  const timer = setTimeout(() => other.cut('the server does not respond'), TIMEOUT);
   try {
-    if (password !== undefined) await other.logIn(killer.login, password);
-    await other.query(sql);
+    await withOwnConnection(host, killer, victim.route, (other) => other.query(sql));
   } catch (error) {
     // The victim's statement has ended with its server.
     if (victim.isOpen) throw error instanceof ServerError ? error : unknownThread(victim.id);
-  } finally {
-    clearTimeout(timer);
-    other.close(true);
   }
-}
-
-function refusal(error: unknown): Buffer {
-  if (!(error instanceof ServerError)) throw error;
-  return errorPacket(1, error);
 }

@@ -1,46 +1,44 @@
 /**
- * A client's connection, which outlives its connections to servers. It runs one command at a time: at once if its server may be used,
- * and otherwise after it has waited, moved or been told of a rollback.
+ * A client's connection, which outlives its connections to servers. session-phase.ts has its phases. `advance` does what is due in the
+ * current one, and is called whenever the client, the server or the routes have changed.
  */
 import { messageOf } from '../../base/errors.ts';
 import { migratorUser } from '../accounts.ts';
+import { approvalFor } from './approve-command.ts';
 import { ClientConnection } from './client-connection.ts';
 import { authenticate, LoginRefused, type Admission, type ClientLogin } from './client-login.ts';
-import { CommandFlight, textOf, type ClientCommand, type FlightOwner } from './command-flight.ts';
-import {
-  arrive,
-  beginSession,
-  CannotContinue,
-  checkReads,
-  depart,
-  requestStatus,
-  type Placement,
-} from './move-session.ts';
+import type { ConnectionIds } from './connection-ids.ts';
+import { IdleReads } from './idle-reads.ts';
+import { requestStatus, type Placement } from './moving/keep-results.ts';
+import { depart, refresh } from './moving/read-state.ts';
+import { arrive, TRACK } from './moving/restore-state.ts';
 import { parseChangeUser, type Login } from './protocol/handshake.ts';
 import {
   CAPABILITY,
   COMMAND,
   errorPacket,
   HEADER,
-  okForClient,
   okPacket,
   packet,
   parseOk,
   ServerError,
+  splitOk,
 } from './protocol/packets.ts';
-import { INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
-import { CommandReader } from './read-command.ts';
+import { CannotContinue, INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
+import { CommandReader, type ClientCommand } from './read-command.ts';
 import type { Role } from './routing/news.ts';
 import type { Route, Verdict } from './routing/route-table.ts';
-import { withSchemaChangeRetries } from './schema-change-retries.ts';
+import { RunningCommand, type CommandOwner } from './running-command.ts';
+import { retriesFor } from './schema-change-retries.ts';
 import { ServerLost, type ServerConnection } from './server-connection.ts';
-import type { SessionHost } from './session-host.ts';
-import { killFor } from './session-kill.ts';
+import { ServerLink } from './server-link.ts';
+import type { SessionHost, SessionView } from './session-host.ts';
+import { forClient, LOGGING_IN, nextPhase, type Phase, type SessionEvent } from './session-phase.ts';
 import { SessionState } from './state/session-state.ts';
-import { MAY_READ, type Reads } from './state/statement-traits.ts';
 
 export interface SessionStart {
   readonly id: number;
+  readonly ids: ConnectionIds;
   readonly role: Role;
   readonly channel: ClientLogin;
   readonly admission: Admission;
@@ -49,57 +47,54 @@ export interface SessionStart {
   readonly status: number;
 }
 
-/** These get no response. */
-const ONE_WAY = new Set<number>([COMMAND.longData, COMMAND.closeStatement]);
-/** These do not depend on a transaction, so they leave the news of its rollback to the next command. */
+const NO_RESPONSE = Buffer.alloc(0);
+/** These do not depend on a transaction, so the next command is the one that is told of its rollback. */
 const BESIDE_TRANSACTION = new Set<number>([
   COMMAND.prepare,
   COMMAND.statistics,
   COMMAND.resetStatement,
   COMMAND.longData,
 ]);
-/** A stream's piece is searched together with this many bytes of the one before. */
-const OVERLAP = 32;
+/** A switchover waits this many ms for a read, and then lets it finish on the old server. */
+const SHORT_READ = 250;
 
-export class Session implements FlightOwner {
+export class Session implements SessionView, CommandOwner {
   readonly id: number;
+  readonly ids: ConnectionIds;
   readonly role: Role;
   readonly client: ClientConnection;
   readonly #host: SessionHost;
-  readonly #hasWaitedForGreeting: boolean;
   readonly #reader = new CommandReader();
-  state = new SessionState();
-  server: ServerConnection | undefined;
-  isKilled = false;
+  readonly #idleReads: IdleReads;
+  readonly #wasGreetedWithoutServer: boolean;
+  #phase = LOGGING_IN;
+  #link: ServerLink | undefined;
   #admission: Admission;
-  /** The client waits for the response to its login. */
-  #isLoggingIn = true;
-  /** The server has the session's state. */
-  #hasArrived = false;
-  #allowsMultiStatements: boolean;
-  /** The command that is next, or in flight. */
-  #command: ClientCommand | undefined;
-  #flight: CommandFlight | undefined;
-  /** The command may read what the previous server has left. */
-  #isChecked = false;
-  /** The proxy runs its own statements. */
-  #isWorking = false;
-  /** While a stream's bytes are dropped, this is the response that follows them. */
-  #refusal: Buffer | undefined;
-  #streamTail = '';
-  #isClosed = false;
+  allowsMultiStatements: boolean;
+  state = new SessionState();
+  isKilled = false;
 
-  constructor({ id, role, channel, admission, server, status }: SessionStart, host: SessionHost) {
-    [this.id, this.role, this.#admission, this.#host] = [id, role, admission, host];
-    this.#allowsMultiStatements = (admission.login.capabilities & CAPABILITY.multiStatements) !== 0;
+  constructor({ id, ids, role, channel, admission, server, status }: SessionStart, host: SessionHost) {
+    this.id = id;
+    this.ids = ids;
+    this.role = role;
+    this.#admission = admission;
+    this.#host = host;
+    this.allowsMultiStatements = this.#has(CAPABILITY.multiStatements);
     this.client = new ClientConnection(channel, {
       onInput: () => this.advance(),
       onDrain: () => this.server?.resume(),
       onClose: () => this.close(),
     });
+    this.#idleReads = new IdleReads({
+      state: () => this.state,
+      hasHidingCode: () => host.hasHidingCode(this),
+      onDue: () => this.advance(),
+      clock: host.clock,
+    });
     this.state.onStatus(status);
-    this.#hasWaitedForGreeting = server === undefined;
-    if (server?.isOpen === true) this.#adopt(server);
+    this.#wasGreetedWithoutServer = server === undefined;
+    if (server?.isOpen === true) this.#attach(server);
   }
 
   get login(): Login {
@@ -110,21 +105,28 @@ export class Session implements FlightOwner {
     return this.#admission.label;
   }
 
-  /** Whether it waits for its server. */
-  get isBusy(): boolean {
-    return this.#flight !== undefined || this.#isWorking;
+  get server(): ServerConnection | undefined {
+    return this.#link?.server;
   }
 
-  /** Returns whether it has yet to leave a server that is being drained. */
+  get phase(): Phase['kind'] {
+    return this.#phase.kind;
+  }
+
+  /** Returns whether a drain of this server has to wait for it. */
   isLeaving(route: Route): boolean {
     if (this.server?.route !== route) return false;
-    const verdict = this.#host.routes.verdict(route, this.role, false);
-    return verdict !== 'use' && verdict !== 'improve';
+    const verdict = this.#verdict(false);
+    const isLongRead =
+      this.#phase.kind === 'running' &&
+      this.#isOnlyReading &&
+      performance.now() - this.#phase.running.startedAt > SHORT_READ;
+    return verdict !== 'use' && verdict !== 'improve' && !(isLongRead && route.news?.keepsReads === true);
   }
 
   /** Called when the routes may have changed. */
   reconsider(): void {
-    const verdict = this.server && this.#host.routes.verdict(this.server.route, this.role, this.isBusy);
+    const verdict = this.#verdict(this.phase === 'running' || this.phase === 'working');
     if (typeof verdict === 'object') this.server?.cut(verdict.cut);
     else this.advance();
   }
@@ -132,184 +134,227 @@ export class Session implements FlightOwner {
   /** Does whatever can be done now. A failure in here closes only this session. */
   advance(): void {
     try {
-      while (!this.#isClosed && this.#step());
-      this.client.readOn();
+      let before: Phase;
+      do {
+        before = this.#phase;
+        this.#step(before);
+      } while (this.#phase !== before || this.client.readOn());
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     }
   }
 
-  /** @returns whether there may be more to do */
-  #step(): boolean {
-    if (this.client.input.isStreaming) return this.#stream();
-    if (this.isBusy) return this.#noticeEnd();
-    if (this.#isLoggingIn) return this.#proceed(undefined) || this.#admitWithoutServer();
-    const command = this.#nextCommand();
-    return command === undefined
-      ? this.#rest()
-      : this.#handleWithoutServer(command) || this.#proceed(command);
+  #on(event: SessionEvent): void {
+    this.#phase = nextPhase(this.#phase, event);
   }
 
-  /** @param command undefined during a login */
-  #proceed(command: ClientCommand | undefined): boolean {
-    const server = this.#usableServer();
-    if (server === undefined) return false;
-    if (command === undefined || !this.#hasArrived) return this.#work(() => this.#logIn(server));
-    this.#host.waiting.remove(this);
-    return this.#dispatch(command, server);
+  #step(phase: Phase): void {
+    switch (phase.kind) {
+      case 'logging-in':
+        return this.#whileLoggingIn();
+      case 'idle':
+        return this.#whileIdle();
+      case 'waiting':
+        return this.#whileWaiting(phase.command, phase.approved);
+      case 'running':
+        return this.#whileRunning(phase.running);
+      case 'discarding':
+        return this.#whileDiscarding(phase.response);
+      case 'working':
+        return this.#closeIfAbandoned();
+      case 'closed':
+    }
   }
 
-  /** The session then arrives at its first server as one that has moved. */
-  #admitWithoutServer(): boolean {
-    const isDue = this.#hasWaitedForGreeting || this.#host.waiting.isLongForLogin(this);
-    if (!isDue || this.isBusy || this.#isClosed) return false;
-    this.#dropServer();
+  #whileLoggingIn(): void {
+    const link = this.#usableLink();
+    if (link !== undefined) return this.#work(() => this.#logIn(link));
+    const hasWaitedLong = this.#wasGreetedWithoutServer || this.#host.waiting.isLongForLogin(this);
+    if (!hasWaitedLong || this.phase !== 'logging-in') return;
+    // The client's first statement waits instead of its login, and the session is set up on its first server as after a move.
+    this.#detach();
     this.#completeLogin(okPacket(0, this.state.status).subarray(HEADER));
-    return true;
-  }
-
-  /** A client that has left with nothing more to run is not waited for, so the server rolls its transaction back. */
-  #noticeEnd(): false {
-    if (this.client.hasEnded && (this.client.input.size === 0 || !this.#hasArrived)) this.close();
-    return false;
-  }
-
-  #nextCommand(): ClientCommand | undefined {
-    if (this.#command !== undefined) return this.#command;
-    const bytes = this.client.input.peek();
-    if (bytes === undefined) return undefined;
-    [this.#command, this.#isChecked] = [this.#reader.read(bytes, this.state), false];
-    if (this.#command.isWhole) this.client.input.drop(bytes);
-    return this.#command;
   }
 
   /** An idle session leaves a server that is drained. It connects again for its next command. */
-  #rest(): false {
-    if (this.client.hasEnded) this.close();
-    else if (this.server !== undefined)
-      this.#leaveIfDue(this.#host.routes.verdict(this.server.route, this.role, false));
-    return false;
+  #whileIdle(): void {
+    const link = this.#link;
+    if (link?.hasState === true && this.#idleReads.take())
+      return this.#work(() => refresh(this.#placement(link), false));
+    const bytes = this.client.input.peek();
+    if (bytes !== undefined) {
+      const command = this.#reader.read(bytes, this.state);
+      if (command.isWhole) this.client.input.drop(bytes);
+      this.#on({ kind: 'received', command });
+    } else if (this.client.hasEnded) this.close();
+    else if (link !== undefined && this.#mustLeave(this.#verdict(false))) this.#work(() => this.#leave(link));
   }
 
-  /** @returns whether it is leaving */
-  #leaveIfDue(verdict: Verdict): boolean {
-    const { state, server } = this;
-    const isDue = verdict === 'finish' ? !state.hasOpenWork : verdict === 'improve' && state.movesFreely;
-    if (!isDue || server === undefined) return false;
+  #whileWaiting(command: ClientCommand, approved: ClientCommand | undefined): void {
+    if (this.#handleWithoutServer(command)) return;
+    const link = this.#usableLink();
+    if (link === undefined) return;
+    if (!link.hasState) return this.#work(() => this.#logIn(link));
+    this.#host.waiting.remove(this);
+    const approval = approved
+      ? undefined
+      : approvalFor(command, { session: this, placement: this.#placement(link), host: this.#host });
+    if (approval === undefined) return this.#send(approved ?? command, link.server);
     this.#work(async () => {
-      if (this.#hasArrived) await depart(this.#placement(server));
-      if (this.#hasArrived) this.#host.count('moved');
-      this.#dropServer();
+      const outcome = await approval();
+      if (Buffer.isBuffer(outcome)) this.#answer(outcome);
+      else if (link === this.#link) this.#on({ kind: 'approved', command: outcome });
     });
-    return true;
   }
 
-  /** Returns the server if it may get a command now. Otherwise the session waits. */
-  #usableServer(): ServerConnection | undefined {
+  /** Passes on a long command or a file, as fast as the server takes it. */
+  #whileRunning(running: RunningCommand): void {
+    const { input } = this.client;
+    if (!input.isStreaming) return this.#closeIfAbandoned();
+    while (input.isStreaming && this.server?.isBackedUp === false) {
+      const piece = input.nextPiece();
+      if (piece === undefined) return this.#closeIfEnded();
+      running.forward(piece);
+    }
+  }
+
+  #whileDiscarding(response: Buffer): void {
+    const { input } = this.client;
+    while (input.isStreaming) if (input.nextPiece() === undefined) return this.#closeIfEnded();
+    this.#on({ kind: 'ended' });
+    if (response.length === 0) return;
+    response[3] = input.nextSequence;
+    this.client.write(response);
+  }
+
+  #closeIfEnded(): void {
+    if (this.client.hasEnded) this.close();
+  }
+
+  /** A client that has left with nothing more to run is not waited for. Its server then does what it does for any client that has gone. */
+  #closeIfAbandoned(): void {
+    const hasMore = this.client.input.size > 0 || forClient(this.#phase).kind === 'waiting';
+    if (!hasMore || this.#link?.hasState !== true) this.#closeIfEnded();
+  }
+
+  #has(capability: number): boolean {
+    return (this.login.capabilities & capability) !== 0;
+  }
+
+  #placement({ server }: ServerLink): Placement {
+    return { server, state: this.state, allowsMultiStatements: this.allowsMultiStatements };
+  }
+
+  get #isOnlyReading(): boolean {
+    if (this.state.hasOpenWork) return false;
+    return (
+      this.#phase.kind !== 'running' ||
+      this.#phase.command.traits?.statements.every(({ kind }) => kind === 'select') === true
+    );
+  }
+
+  #verdict(isActive: boolean): Verdict | 'leave' | undefined {
+    return this.#link?.verdict(isActive, this.#isOnlyReading);
+  }
+
+  #mustLeave(verdict: Verdict | 'leave' | undefined): boolean {
+    const isDue =
+      verdict === 'finish' || verdict === 'leave' || (verdict === 'improve' && this.state.held === undefined);
+    return isDue && !this.state.hasOpenWork;
+  }
+
+  /** Returns the link if its server may get a command now. Otherwise the session waits, or has begun to leave. */
+  #usableLink(): ServerLink | undefined {
     const { routes, waiting } = this.#host;
-    const route = this.server === undefined ? routes.choose(this.role) : undefined;
-    if (route !== undefined) this.#adopt(this.#host.connect(route));
-    const verdict = this.server && routes.verdict(this.server.route, this.role, true);
-    if (typeof verdict === 'object') this.server?.cut(verdict.cut);
-    else if (verdict !== undefined && verdict !== 'wait')
-      return this.#leaveIfDue(verdict) ? undefined : this.server;
+    const route = this.#link === undefined ? routes.choose(this.role) : undefined;
+    if (route !== undefined) this.#attach(this.#host.connect(route, this.ids));
+    const link = this.#link;
+    const verdict = this.#verdict(true);
+    if (link !== undefined && this.#mustLeave(verdict)) this.#work(() => this.#leave(link));
+    else if (typeof verdict === 'object') this.server?.cut(verdict.cut);
+    else if (verdict !== undefined && verdict !== 'wait') return link;
     // A command whose client has given up must not run later.
     else if (this.client.hasEnded) this.close();
     else waiting.add(this, (error) => this.#giveUp(error));
     return undefined;
   }
 
-  #adopt(server: ServerConnection): void {
-    this.server = server;
+  #attach(server: ServerConnection): void {
+    this.#link = new ServerLink(server, this.#host.routes, this.role);
     server.onLost = (reason) => this.#onLost(server, reason);
     server.onDrain = () => this.advance();
   }
 
-  #dropServer(): void {
-    const { server } = this;
-    [this.server, this.#hasArrived] = [undefined, false];
-    server?.close(this.#flight === undefined);
+  #detach(): void {
+    this.server?.close(this.phase !== 'running');
+    this.#link = undefined;
+    this.#on({ kind: 'left' });
     this.#host.onSessionLeft();
   }
 
-  #placement(server: ServerConnection): Placement {
-    const { state, id, login } = this;
-    const allowsMultiStatements = this.#allowsMultiStatements;
-    return {
-      server,
-      state,
-      id,
-      capabilities: login.capabilities,
-      allowsMultiStatements,
-    };
+  async #leave(link: ServerLink): Promise<void> {
+    if (link.hasState && !(await depart(this.#placement(link)))) return;
+    if (link.hasState) this.#host.count('moved');
+    this.#detach();
   }
 
   /** Runs the proxy's own statements before anything else. If the server is lost meanwhile, `#onLost` has decided what follows. */
-  #work(work: () => Promise<void>): false {
-    this.#isWorking = true;
+  #work(work: () => Promise<void>): void {
+    this.#on({ kind: 'began-work' });
     void work()
-      .catch((error: unknown) => this.#fail(error))
+      .catch((error: unknown) => this.fail(error))
       .then(() => {
-        this.#isWorking = false;
+        this.#on({ kind: 'ended-work' });
         this.advance();
       });
-    return false;
   }
 
-  #fail(error: unknown): void {
-    if (error instanceof ServerLost || this.#isClosed) return;
+  fail(error: unknown): void {
+    if (error instanceof ServerLost) return;
     if (error instanceof LoginRefused) this.client.write(errorPacket(error.sequence, error));
     // The server refuses the session as it would refuse the client, for example because it has too many connections.
-    else if (error instanceof ServerError && (this.#isLoggingIn || this.#command !== undefined))
-      this.#respondWith(error);
+    else if (error instanceof ServerError) this.#respondWith(error);
     this.close(error instanceof LoginRefused ? undefined : messageOf(error), error instanceof CannotContinue);
   }
 
-  async #logIn(server: ServerConnection): Promise<void> {
+  async #logIn(link: ServerLink): Promise<void> {
+    const { server } = link;
     const [password] = this.#host.passwords(this.login.user);
     if (password === undefined) throw new CannotContinue('its account no longer exists');
     this.#host.waiting.add(this, (error) => this.#giveUp(error));
     const ok = await server.logIn(this.login, password);
-    if (this.#isLoggingIn) {
+    if (forClient(this.#phase).kind === 'logging-in') {
       if (this.login.user === migratorUser) await this.#host.admit(this, server);
       this.#completeLogin(ok);
-      this.#begin(server);
-    } else await arrive(this.#placement(server));
-    this.#hasArrived = server.isOpen;
+      server.defer(TRACK, (error) => this.fail(error));
+    } else await arrive(this.#placement(link));
+    link.hasState = true;
   }
 
   #completeLogin(ok: Buffer): void {
-    const { sequence, proof, login } = this.#admission;
-    this.#isLoggingIn = false;
+    const { sequence, proof } = this.#admission;
+    this.#on({ kind: 'logged-in' });
     this.#host.waiting.remove(this);
     this.state.onStatus(parseOk(ok).status);
     this.client.write(
-      packet(sequence, okForClient(ok, (login.capabilities & CAPABILITY.sessionTrack) !== 0, proof)),
+      packet(sequence, splitOk(ok, this.#has(CAPABILITY.sessionTrack) ? 'usual' : 'none', proof).forClient),
     );
-  }
-
-  #begin(server: ServerConnection): void {
-    beginSession(this.#placement(server), (error) => this.#fail(error));
+    if (this.#has(CAPABILITY.compress)) this.client.compress();
   }
 
   /** @returns whether the command is done, or under way */
   #handleWithoutServer(command: ClientCommand): boolean {
-    const { code } = command;
+    const { code, statement } = command;
     if (code === COMMAND.quit) this.close();
     else if (code === COMMAND.changeUser) this.#work(() => this.#changeUser(command));
-    else if (code === COMMAND.closeStatement) this.#closeStatement(command);
-    else return this.state.isRolledBack && this.#tellOfRollback(command);
-    return true;
-  }
-
-  #closeStatement({ statement, bytes }: ClientCommand): void {
-    const { state, server } = this;
-    if (statement !== undefined) {
-      if (this.#hasArrived && statement.failure === undefined) server?.write(statement.forServer(bytes));
-      state.journal.remove(statement);
-      state.unfinished.delete(statement);
+    else if (code !== COMMAND.closeStatement) return this.state.isRolledBack && this.#tellOfRollback(command);
+    else {
+      const closing = statement && this.server?.statements.remove(statement);
+      if (closing !== undefined) this.server?.write(closing);
+      if (statement !== undefined) this.state.removeStatement(statement);
+      this.#answer(NO_RESPONSE);
     }
-    this.#answer(Buffer.alloc(0));
+    return true;
   }
 
   /** Some drivers skip a `COMMIT` if the status shows no transaction, so a ping still shows it. */
@@ -321,32 +366,35 @@ export class Session implements FlightOwner {
     }
     this.state.endRollback();
     if (code === COMMAND.resetConnection || traits?.statements[0]?.kind === 'rollback') return false;
-    if (this.#hasArrived)
-      this.server?.query('ROLLBACK AND NO CHAIN NO RELEASE').catch((error: unknown) => this.#fail(error));
+    if (this.#link?.hasState === true)
+      this.server?.defer('ROLLBACK AND NO CHAIN NO RELEASE', (error) => this.fail(error));
     this.#answer(errorPacket(1, ROLLED_BACK));
     return true;
   }
 
-  /** Ends the current command without a server. */
+  /** Ends the command that waits, without sending it. */
   #answer(response: Buffer): void {
-    const isWhole = this.#command?.isWhole !== false;
-    this.#command = undefined;
+    const phase = forClient(this.#phase);
+    if (phase.kind !== 'waiting') return;
+    const own = phase.command.code === COMMAND.longData ? NO_RESPONSE : response;
+    this.#on({ kind: 'answered', response: own });
     this.#host.waiting.remove(this);
-    if (isWhole) return void (response.length > 0 && this.client.write(response));
-    this.#refusal = response;
-    this.client.input.beginStream('command');
+    if (!phase.command.isWhole) this.client.input.beginStream('command');
+    else if (own.length > 0) this.client.write(own);
   }
 
   #respondWith(error: ServerError): void {
-    if (this.#isLoggingIn) this.client.write(errorPacket(this.#admission.sequence, error));
-    else if (!ONE_WAY.has(this.#command?.code ?? COMMAND.longData)) this.#answer(errorPacket(1, error));
+    if (forClient(this.#phase).kind === 'logging-in')
+      this.client.write(errorPacket(this.#admission.sequence, error));
+    else this.#answer(errorPacket(1, error));
   }
 
   /** The session has waited too long. It stays only if the error is all that the client needs to know. */
   #giveUp(error: ServerError): void {
+    const phase = forClient(this.#phase);
     const staysUsable =
-      !this.#isLoggingIn && !this.state.hasOpenWork && this.#command?.code !== COMMAND.longData;
-    if (!this.#hasArrived) this.#dropServer();
+      phase.kind === 'waiting' && phase.command.code !== COMMAND.longData && !this.state.hasOpenWork;
+    if (this.#link?.hasState === false) this.#detach();
     this.#respondWith(error);
     if (staysUsable) this.advance();
     else this.close();
@@ -354,153 +402,78 @@ export class Session implements FlightOwner {
 
   /** Cancels a command that has not been sent yet. */
   interrupt(): void {
-    if (this.#command?.traits === undefined || this.isBusy) return;
+    if (this.#phase.kind !== 'waiting' || this.#phase.command.traits === undefined) return;
     this.#answer(errorPacket(1, INTERRUPTED));
     this.advance();
   }
 
   async #changeUser({ bytes }: ClientCommand): Promise<void> {
     const request = parseChangeUser(bytes.subarray(HEADER), this.login);
-    this.#command = undefined;
     const { scramble } = this.#admission;
+    this.#host.waiting.remove(this);
     this.#admission = await authenticate(
       this.client,
       { ...request, scramble, sequence: 1 },
       this.#host.passwords,
     );
-    [this.state, this.#isLoggingIn, this.#hasArrived] = [new SessionState(), true, false];
+    this.state = new SessionState();
+    if (this.#link !== undefined) this.#link.hasState = false;
+    this.#on({ kind: 'changed-user' });
   }
 
-  #dispatch(command: ClientCommand, server: ServerConnection): boolean {
-    const { traits, statement } = command;
-    if (statement?.failure !== undefined) {
-      this.#answer(ONE_WAY.has(command.code) ? Buffer.alloc(0) : errorPacket(1, statement.failure));
-      return true;
-    }
-    if (this.#isChecked) return this.#send(command, server);
-    const reads = traits?.reads;
-    if (reads !== undefined && this.state.mustCheck(reads))
-      return this.#work(() => this.#check(server, reads));
-    const killing = killFor(this, command, this.#host);
-    if (killing instanceof Promise) return this.#work(async () => this.#answer(await killing));
-    return this.#send(killing ?? this.#withRetries(command), server);
+  #send(command: ClientCommand, server: ServerConnection): void {
+    const isValid = this.allowsMultiStatements || command.traits?.statements.length === 1;
+    const retries = this.login.user === migratorUser && isValid ? retriesFor(command, this.state) : undefined;
+    const running = new RunningCommand(command, this, server, retries);
+    this.#on({ kind: 'sent', running });
+    running.start();
   }
 
-  #withRetries(command: ClientCommand): ClientCommand {
-    if (this.login.user !== migratorUser) return command;
-    return withSchemaChangeRetries(command, this.state) ?? command;
-  }
-
-  async #check(server: ServerConnection, reads: Reads): Promise<void> {
-    const listed = await checkReads(this.#placement(server), reads);
-    this.#isChecked = true;
-    if (listed === undefined) return;
-    // The list ends with the status that the previous server had.
-    const hasEof = (this.login.capabilities & CAPABILITY.deprecateEof) === 0;
-    listed.writeUInt16LE(this.state.status, listed.length - (hasEof ? 2 : 4));
-    this.#answer(listed);
-  }
-
-  #send(command: ClientCommand, server: ServerConnection): boolean {
-    const { code, statement, traits, isWhole, rewritten } = command;
-    const bytes = rewritten ?? statement?.forServer(command.bytes) ?? command.bytes;
-    if (!isWhole && bytes !== command.bytes)
-      throw new CannotContinue('a long execution lacks the types of its parameters');
-    if (traits !== undefined) this.state.onSent(traits);
-    if (!isWhole) this.client.input.beginStream('command');
-    const sent = isWhole ? bytes : Buffer.alloc(0);
-    if (code !== COMMAND.longData)
-      server.send(sent, (this.#flight = new CommandFlight(command, this, server)));
-    else this.#sendLongData(command, sent, server);
-    return true;
-  }
-
-  #sendLongData({ statement }: ClientCommand, bytes: Buffer, server: ServerConnection): void {
-    if (statement !== undefined) this.state.unfinished.add(statement);
-    this.#command = undefined;
-    server.write(bytes);
-  }
-
-  /** Passes on the next piece of a long command or a file. */
-  #stream(): boolean {
-    const [{ input }, refusal] = [this.client, this.#refusal];
-    if (refusal === undefined && this.server?.isBackedUp !== false) return false;
-    const piece = input.nextPiece();
-    if (piece === undefined) return this.client.hasEnded && (this.close(), false);
-    if (refusal === undefined) this.#forward(piece);
-    else if (!input.isStreaming) this.#endRefusal(refusal);
-    return true;
-  }
-
-  #forward(piece: Buffer): void {
-    if (this.#command?.code === COMMAND.query && !this.#command.isWhole && this.state.lacksResults) {
-      const text = this.#streamTail + piece.toString('latin1');
-      if (MAY_READ.test(text))
-        throw new CannotContinue('a long statement may read a result of the previous server');
-      this.#streamTail = text.slice(-OVERLAP);
-    }
-    this.server?.write(piece);
-  }
-
-  #endRefusal(response: Buffer): void {
-    this.#refusal = undefined;
-    if (response.length === 0) return;
-    response[3] = this.client.input.nextSequence;
-    this.client.write(response);
-  }
-
-  onFileRequest(): void {
-    this.client.input.beginStream('file');
-  }
-
-  onFlightEnd(flight: CommandFlight): void {
-    const [{ server }, { command, needsStatus, hasFailed }] = [this, flight];
-    [this.#flight, this.#command] = [undefined, undefined];
+  onCommandEnd(running: RunningCommand): void {
+    const link = this.#link;
     // The server has refused a command before its end, and closes the connection.
-    if (server === undefined || this.client.input.isStreaming) return this.close();
-    this.#host.onResponse(this, flight);
-    if (needsStatus)
-      this.#work(async () => this.state.onStatus((await requestStatus(this.#placement(server))).status));
-    else if (!hasFailed) this.#followOption(command, server);
-    this.advance();
+    if (link === undefined || this.client.input.isStreaming) return this.close();
+    this.#on({ kind: 'ended' });
+    this.#host.record(this, running, !running.hasFailed);
+    this.#idleReads.onCommandEnd();
+    if (running.needsStatus)
+      this.#work(async () => this.state.onStatus((await requestStatus(this.#placement(link))).result.status));
+    else if (!running.hasFailed) this.#followOption(running.command, link.server);
+    // Long data ends within a step, and the loop of `advance` goes on by itself.
+    if (running.command.code !== COMMAND.longData) this.advance();
   }
 
-  #followOption(command: ClientCommand, server: ServerConnection): void {
-    if (command.code === COMMAND.setOption) this.#allowsMultiStatements = textOf(command).startsWith('\0');
-    if (command.code !== COMMAND.resetConnection) return;
+  #followOption({ code, bytes }: ClientCommand, server: ServerConnection): void {
+    if (code === COMMAND.setOption) this.allowsMultiStatements = bytes[HEADER + 1] === 0;
+    if (code !== COMMAND.resetConnection) return;
     this.state = this.state.afterReset();
-    this.#begin(server);
+    server.statements.clear();
+    server.defer(TRACK, (error) => this.fail(error));
   }
 
   #onLost(server: ServerConnection, reason: string): void {
-    const [flight, hadArrived] = [this.#flight, this.#hasArrived];
-    const isStreaming = this.client.input.isStreaming && this.#refusal === undefined;
-    this.#dropServer();
-    this.#flight = undefined;
+    const running = this.#phase.kind === 'running' ? this.#phase.running : undefined;
+    const hadState = this.#link?.hasState === true;
     if (this.isKilled) return this.close();
-    if (!hadArrived) this.#host.routes.noteRefusal(server.route);
-    else if (!this.#survives(flight, isStreaming, reason)) return;
+    if (hadState) {
+      const loss = this.state.onLost(running?.interrupted);
+      if (loss.kind === 'close') return this.close(`${reason}, and ${loss.reason}`, true);
+      this.#host.count(loss.kind === 'resend' ? 'moved' : 'rolled_back', this, reason);
+    } else this.#host.routes.noteRefusal(server.route);
+    this.#detach();
     // This may be called from within a step.
     queueMicrotask(() => this.advance());
   }
 
-  #survives(flight: CommandFlight | undefined, isStreaming: boolean, reason: string): boolean {
-    const isPartlyDone = isStreaming || flight?.hasResponded === true || flight?.command.isWhole === false;
-    const loss = this.state.onLost(
-      flight || isStreaming ? { traits: flight?.command.traits, isPartlyDone } : undefined,
-    );
-    this.#isChecked = false;
-    if (loss.kind === 'close') this.close(`${reason}, and ${loss.reason}`, true);
-    else this.#host.count(loss.kind === 'resend' ? 'moved' : 'rolled_back', this, reason);
-    return loss.kind !== 'close';
-  }
-
   /** @param reason is logged and counted, if the proxy closes the connection on its own account */
   close(reason?: string, isForChange = false): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.#phase.kind === 'closed') return;
     if (reason !== undefined) this.#host.count(isForChange ? 'closed' : 'failed', this, reason);
-    this.#dropServer();
+    // The statements whose client gives up are the slowest.
+    if (this.#phase.kind === 'running') this.#host.record(this, this.#phase.running, false);
+    this.#detach();
+    this.#on({ kind: 'closed' });
+    this.#idleReads.close();
     this.client.close();
     this.#host.onSessionClosed(this);
   }

@@ -2,23 +2,25 @@
  * The SQL proxy, which keeps an application's connections open while the database's servers change. Each client has one connection
  * to a server at a time. See docs/internals/sql-proxy.md.
  */
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { serviceOf } from '../accounts.ts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
-import type { CommandFlight } from './command-flight.ts';
+import { ConnectionIds } from './connection-ids.ts';
 import { Greeter } from './greeter.ts';
 import { MigratorReserve } from './migrator-reserve.ts';
+import { HidingCode } from './moving/hiding-code.ts';
 import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
 import type { Role } from './routing/news.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
+import type { RunningCommand } from './running-command.ts';
 import { ServerConnection } from './server-connection.ts';
 import { EVENTS, type ProxyEvent, type SessionHost, type SessionView } from './session-host.ts';
 import { Session } from './session.ts';
+import { StatementBudget } from './statement-budget.ts';
 import { examineStatement } from './statistics/examine-statement.ts';
 import { StatementRecorder, type RecorderOptions } from './statistics/statement-recorder.ts';
 import { WaitingRoom } from './waiting-room.ts';
@@ -31,8 +33,6 @@ const TIMING = {
   /** A client that has not logged in after this long is dropped, as by MariaDB's `connect_timeout`. */
   login: 10_000,
 } as const;
-/** A connection without a server, or whose server's id is taken, gets one from this range, which a server reaches only after a billion connections. */
-const SPARE_IDS = [2 ** 30, 2 ** 31] as const;
 
 export interface SqlProxyOptions {
   readonly routes: Routes;
@@ -57,11 +57,15 @@ export class SqlProxy implements SessionHost {
   readonly routes: Routes;
   readonly waiting: WaitingRoom;
   readonly passwords: Passwords;
+  readonly clock: () => number;
+  readonly budget = new StatementBudget(() => this.sessions);
   readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];
-  /** An id is reserved from its greeting on. */
-  readonly #sessions = new Map<number, Session | undefined>();
+  readonly #sessions = new Map<ConnectionIds, Session>();
+  /** An id is taken from its greeting on. */
+  readonly #ids = new Map<number, ConnectionIds>();
+  readonly #hidingCode = new HidingCode();
   readonly #reserve = new MigratorReserve();
   readonly #greeter = new Greeter(this);
   readonly #events = Object.fromEntries(EVENTS.map((event) => [event, 0])) as Record<ProxyEvent, number>;
@@ -72,6 +76,7 @@ export class SqlProxy implements SessionHost {
   constructor(options: SqlProxyOptions) {
     const { routes, passwords, primaryWait, clock, log } = options;
     [this.routes, this.passwords, this.#options] = [routes, passwords, options];
+    this.clock = clock;
     this.waiting = new WaitingRoom({
       limit: primaryWait,
       problem: () => routes.problem,
@@ -93,11 +98,15 @@ export class SqlProxy implements SessionHost {
   }
 
   get counts(): ProxyCounts {
-    return { connections: this.#sessions.size, waiting: this.waiting.size, events: { ...this.#events } };
+    return {
+      connections: new Set(this.#ids.values()).size,
+      waiting: this.waiting.size,
+      events: { ...this.#events },
+    };
   }
 
   get sessions(): Session[] {
-    return [...this.#sessions.values()].filter((session) => session !== undefined);
+    return [...this.#sessions.values()];
   }
 
   /** @returns the port */
@@ -115,7 +124,7 @@ export class SqlProxy implements SessionHost {
 
   close(): void {
     for (const listener of this.#listeners) listener.close();
-    for (const session of this.#sessions.values()) session?.close();
+    for (const session of this.#sessions.values()) session.close();
     this.routes.close();
     clearTimeout(this.#timer);
   }
@@ -125,12 +134,13 @@ export class SqlProxy implements SessionHost {
     // This notices a client that leaves before its login.
     const onEnd = (): void => void socket.destroy();
     socket.on('end', onEnd).read(0);
-    let reserved: { readonly id: number; readonly server: ServerConnection | undefined } | undefined;
+    const ids = new ConnectionIds(this.#ids);
+    let greeted: ServerConnection | undefined;
     let timer: NodeJS.Timeout | undefined;
     try {
-      const { server, greeting } = await this.#greeter.welcome(role, () => socket.destroyed);
-      const id = this.#reserveId(server?.id ?? randomInt(...SPARE_IDS));
-      reserved = { id, server };
+      const { server, greeting } = await this.#greeter.welcome(role, ids, () => socket.destroyed);
+      const id = ids.forGreeting(server?.id);
+      greeted = server;
       timer = setTimeout(() => {
         this.#options.log(
           `closes a connection that has not logged in within ${TIMING.login / 1_000} s`,
@@ -140,13 +150,16 @@ export class SqlProxy implements SessionHost {
       }, TIMING.login);
       const admission = await channel.admit(offered(greeting, id), this.passwords);
       socket.off('end', onEnd);
-      const session = new Session({ id, role, channel, admission, server, status: greeting.status }, this);
-      this.#sessions.set(id, session);
+      const session = new Session(
+        { id, ids, role, channel, admission, server, status: greeting.status },
+        this,
+      );
+      this.#sessions.set(ids, session);
       session.advance();
       if (this.#timer === undefined) this.#schedule();
     } catch (error) {
-      if (reserved !== undefined) this.#sessions.delete(reserved.id);
-      reserved?.server?.close(false);
+      ids.release();
+      greeted?.close(false);
       this.#refuse(channel, error);
     } finally {
       clearTimeout(timer);
@@ -159,13 +172,6 @@ export class SqlProxy implements SessionHost {
     if (!(error instanceof ServerError)) return void socket.destroy();
     socket.write(errorPacket(error instanceof LoginRefused ? error.sequence : 0, error));
     socket.destroySoon();
-  }
-
-  #reserveId(preferred: number): number {
-    let id = preferred;
-    while (this.#sessions.has(id)) id = randomInt(...SPARE_IDS);
-    this.#sessions.set(id, undefined);
-    return id;
   }
 
   #schedule(): void {
@@ -185,7 +191,7 @@ export class SqlProxy implements SessionHost {
   }
 
   #reconsider(): void {
-    for (const session of this.#sessions.values()) session?.reconsider();
+    for (const session of this.#sessions.values()) session.reconsider();
     this.#greeter.reconsider();
     this.#report();
   }
@@ -196,12 +202,20 @@ export class SqlProxy implements SessionHost {
     this.routes.report((route) => !sessions.some((session) => session.isLeaving(route)));
   }
 
-  connect(route: Route): ServerConnection {
-    return new ServerConnection(route, this.#options.isEncrypted);
+  connect(route: Route, ids?: ConnectionIds): ServerConnection {
+    return new ServerConnection(route, {
+      isEncrypted: this.#options.isEncrypted,
+      claim: ids && ((id) => ids.claim(id)),
+    });
+  }
+
+  hasHidingCode(session: SessionView): Promise<boolean> {
+    return this.#hidingCode.exists(this, session);
   }
 
   find(id: number): SessionView | undefined {
-    return this.#sessions.get(id);
+    const ids = this.#ids.get(id);
+    return ids && this.#sessions.get(ids);
   }
 
   count(event: ProxyEvent, session?: SessionView, reason?: string): void {
@@ -216,15 +230,15 @@ export class SqlProxy implements SessionHost {
     );
   }
 
-  async admit({ label, login }: SessionView, server: ServerConnection): Promise<void> {
+  async admit({ label }: SessionView, server: ServerConnection): Promise<void> {
     // Only an instance has a version. A migration command or a shell may use the reserve.
     if ((label?.version ?? this.#options.statistics?.version ?? '') === '') return;
-    await this.#reserve.check(server, login.capabilities, this.#sessions.size, this.#options.clock());
+    await this.#reserve.check(server, this.#sessions.size, this.#options.clock());
   }
 
-  onResponse(session: SessionView, { command, startedAt, hasFailed }: CommandFlight): void {
+  record(session: SessionView, { command, startedAt }: RunningCommand, hasSucceeded: boolean): void {
     if (this.#options.statistics?.isOn() === true)
-      this.recorder?.record(session, command, startedAt, hasFailed);
+      this.recorder?.record(session, command, startedAt, !hasSucceeded);
   }
 
   onSessionLeft(): void {
@@ -234,7 +248,8 @@ export class SqlProxy implements SessionHost {
   }
 
   onSessionClosed(session: SessionView): void {
-    this.#sessions.delete(session.id);
+    this.#sessions.delete(session.ids);
+    session.ids.release();
     this.waiting.remove(session);
   }
 }

@@ -27,7 +27,7 @@ import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
 import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
-import { resumeProcedureSql } from '../proxy/resume-procedure.ts';
+import { proxyRoutinesSql } from '../proxy/moving/routines.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<
@@ -163,5 +163,5 @@ export function hostsOf({ bindAddress }: ServerLocation): AccountHosts {
 
 /** Returns the single-line statements, for the administrator, that create Holdfast's stored procedures. */
 export function routinesSql(database: string, hosts: AccountHosts): string[] {
-  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts), ...resumeProcedureSql(database)];
+  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts), ...proxyRoutinesSql(database)];
 }

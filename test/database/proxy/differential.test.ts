@@ -1,45 +1,55 @@
 /** A session gets the same answers through the SQL proxy as directly, however often it moves. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { SessionJournal } from '../../../src/database/proxy/state/session-journal.ts';
+import { LastResults } from '../../../src/database/proxy/state/last-results.ts';
 import { SessionState } from '../../../src/database/proxy/state/session-state.ts';
-import { NO_RESULTS } from '../../../src/database/proxy/state/last-results.ts';
+import { SettingsLog } from '../../../src/database/proxy/state/settings-log.ts';
 import { inSoak } from '../../support/soak.ts';
-import { compare } from './differential.ts';
+import { Differential } from './differential.ts';
+import { scripts } from './habits.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 import { bytes, describe, int32, RawClient } from './raw-client.ts';
 
-const SEEDS = inSoak(1_000, 24);
+const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const SESSIONS = Number(process.env['HOLDFAST_SESSIONS'] ?? inSoak(2_000, 120));
 
 let proxied: ProxiedServer;
-before(async () => void (proxied = await ProxiedServer.start()));
+const BINARY_LOG = ['--log-bin=binlog', '--binlog-format=ROW', '--log-bin-trust-function-creators'];
+const NO_SYNC = ['--sync-binlog=0', '--debug-no-sync'];
+before(async () => void (proxied = await ProxiedServer.start([...BINARY_LOG, ...NO_SYNC])));
 after(() => proxied.close());
 
-test('random commands get equal answers, with moves and crashes in between', async (t) => {
-  const total = { equal: 0, moves: 0 };
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const { difference, equal, moves } = await compare(proxied, seed);
-    assert.equal(difference, undefined);
-    total.equal += equal;
-    total.moves += moves;
-  }
-  t.diagnostic(JSON.stringify(total));
-  assert.ok(total.equal > 20 * SEEDS && total.moves > 2 * SEEDS, JSON.stringify(total));
-});
-
-test('a proxy that forgets settings or the last results is caught', async (t) => {
-  const isCaught = async (): Promise<boolean> => {
-    for (let seed = 1; seed <= SEEDS; seed += 1)
-      if ((await compare(proxied, seed)).difference !== undefined) return true;
-    return false;
-  };
-  const forgetting = t.mock.method(SessionJournal.prototype, 'record', () => undefined);
-  assert.ok(await isCaught());
-  forgetting.mock.restore();
-  t.mock.method(SessionState.prototype, 'noteResults', function (this: SessionState) {
-    this.results = NO_RESULTS;
+for (const hasHidingCode of [false, true]) {
+  const schema = hasHidingCode ? 'with code that hides state' : 'with ordinary stored code';
+  test(`generated sessions get equal answers across moves, and only those that hold something stay, ${schema}`, async (t) => {
+    const differential = await new Differential(proxied).createSchema(hasHidingCode);
+    assert.ifError(await differential.search(scripts(['move']), { seed, numRuns: SESSIONS / 4 }));
+    const { sessions, complete, moves } = differential.total;
+    t.diagnostic(JSON.stringify(differential.total));
+    assert.ok(complete > 0.8 * sessions && moves > sessions);
   });
-  assert.ok(await isCaught());
+
+  test(`generated sessions get equal answers or an error across crashes, ${schema}`, async (t) => {
+    const differential = await new Differential(proxied).createSchema(hasHidingCode);
+    const options = { seed, numRuns: SESSIONS / 4 };
+    assert.ifError(await differential.search(scripts(['crash'], ['pause', 'crash'], ['move']), options));
+    t.diagnostic(JSON.stringify(differential.total));
+    assert.ok(hasHidingCode || differential.total.crashes > 0);
+  });
+}
+
+test('a proxy that forgets a setting or the last results, or keeps clean sessions from moving, is caught', async (t) => {
+  const differential = await new Differential(proxied).createSchema();
+  const search = (event: 'move' | 'crash') =>
+    differential.search(scripts([event]), { seed, numRuns: 2_000, endOnFailure: true });
+  t.mock.method(SettingsLog.prototype, 'add', () => true);
+  assert.match(String(await search('crash')), /proxied:/);
+  t.mock.restoreAll();
+  t.mock.method(LastResults.prototype, 'restoreSql', () => 'DO 0');
+  assert.match(String(await search('move')), /proxied:/);
+  t.mock.restoreAll();
+  t.mock.getter(SessionState.prototype, 'hasOpenWork', () => true);
+  assert.match(String(await search('move')), /holds nothing/);
 });
 
 test('commands, rows and files of more than one packet arrive whole', async () => {

@@ -1,90 +1,141 @@
-/** Runs one random session directly and through the proxy, with moves in between, and compares the responses byte by byte. */
-import { randomFrom } from '../../support/random.ts';
-import { until } from '../command.ts';
+/** Runs a script directly and through the proxy, and compares the responses byte by byte. */
+import * as fc from 'fast-check';
+import { DATA, HIDING_CODE, SCHEMA, type Event, type Script, type Step } from './habits.ts';
 import { ACCOUNT, type ProxiedServer } from './proxied-server.ts';
-import { HIDING_ROUTINES, randomStep, SCHEMA, type Step } from './random-commands.ts';
 import { Closed, RawClient } from './raw-client.ts';
-
-const STEPS = 40;
-
-export interface Comparison {
-  readonly difference?: string;
-  /** How many responses were equal, and how many moves came before the last of them. */
-  readonly equal: number;
-  readonly moves: number;
-}
-
-/** Every fourth session may get state that cannot move, and every third also has crashes. */
-export async function compare(proxied: ProxiedServer, seed: number): Promise<Comparison> {
-  const random = randomFrom(seed);
-  const [mayPin, crashes] = [seed % 4 === 0, seed % 3 === 0];
-  const steps = Array.from({ length: STEPS }, () => randomStep(random, mayPin));
-  // The server reports the schema of an earlier prepared statement at some later time.
-  const tracksSession = random.next() < 0.5 && steps.every(({ name }) => name !== 'USE information_schema');
-  const options = { deprecatesEof: random.next() < 0.5, tracksSession };
-  const between = steps.map(() =>
-    random.next() < 0.3 ? random.pick(['move', crashes ? 'crash' : 'move'] as const) : undefined,
-  );
-  const begin = async (port: number): Promise<RawClient> => {
-    await until('the last session has ended', async () => (await proxied.running()).length === 0);
-    await proxied.admin.query(SCHEMA + (mayPin ? HIDING_ROUTINES : ''));
-    proxied.logged.length = 0;
-    const client = await RawClient.open(port, ACCOUNT, options);
-    // A new connection has the FOUND_ROWS() of an earlier one.
-    await client.query('SELECT 1');
-    return client;
-  };
-  const direct = await responses(await begin(proxied.server.port), steps, async () => undefined);
-  const before = proxied.proxy.counts.events.moved;
-  const through = await responses(await begin(proxied.port), steps, async (index) => {
-    if (between[index] !== undefined) await proxied[between[index]]();
-  });
-  const equal = through.findIndex((response, index) => response !== direct[index]);
-  const moves = proxied.proxy.counts.events.moved - before;
-  if (equal === -1) return { equal: STEPS, moves };
-  const hasCrashed = between.slice(0, equal + 1).includes('crash');
-  const mayClose = hasCrashed || mayBeClosed(steps.slice(0, equal + 1), mayPin);
-  const response = through[equal] ?? '';
-  if ((response === CLOSED && mayClose) || (hasCrashed && response.startsWith('error 1213')))
-    return { equal, moves };
-  const story = steps
-    .slice(0, equal + 1)
-    .map(({ name }, index) => `${between[index] ? `(${between[index]}) ` : ''}${name}`);
-  const lines = [
-    `seed ${seed} ${JSON.stringify(options)}`,
-    ...story,
-    `direct:  ${direct[equal]}`,
-    `proxied: ${response}`,
-    proxied.logged.at(-1),
-  ];
-  return { equal, moves, difference: lines.join('\n') };
-}
-
-/** Returns whether the proxy may close a session that has only had planned moves. */
-function mayBeClosed(steps: readonly Step[], hasHidingRoutines: boolean): boolean {
-  const has = (pattern: RegExp): boolean => steps.some(({ name }) => pattern.test(name));
-  if (steps.at(-1)?.name === 'SHOW WARNINGS' && has(/NAMES|SET character_set/)) return true;
-  return steps.some(({ pins }) => pins) || (hasHidingRoutines && has(/CALL fails/));
-}
+import { StepRunner, WHOLE_STATE } from './run-steps.ts';
 
 const CLOSED = 'closed';
+let domain = 100_000;
 
-async function responses(
-  client: RawClient,
-  steps: readonly Step[],
-  before: (index: number) => Promise<void>,
-): Promise<string[]> {
-  const [script, all] = [{ client, statements: [] }, [] as string[]];
-  try {
-    for (const [index, step] of steps.entries()) {
-      await before(index);
-      all.push(await step.run(script));
-    }
-  } catch (error) {
-    if (!(error instanceof Closed)) throw error;
-    all.push(CLOSED);
-  } finally {
-    client.close();
+export class Differential {
+  readonly #proxied: ProxiedServer;
+  /** How many responses were equal, how many sessions had them all, and how many moves and crashes those have gone through. */
+  readonly total = { sessions: 0, responses: 0, complete: 0, moves: 0, crashes: 0 };
+
+  constructor(proxied: ProxiedServer) {
+    this.#proxied = proxied;
   }
-  return all;
+
+  async createSchema(hasHidingCode = false): Promise<this> {
+    const { admin } = this.#proxied;
+    await this.#proxied.untilUnused();
+    await admin.query(`${SCHEMA} ${hasHidingCode ? HIDING_CODE : ''} DO GET_LOCK('taken', 0);
+      REPLACE INTO mysql.time_zone VALUES (1, 'N'); REPLACE INTO mysql.time_zone_name VALUES ('Europe/Bucharest', 1);
+      REPLACE INTO mysql.time_zone_transition_type VALUES (1, 0, 7200, 0, 'EET')`);
+    this.#proxied.announce();
+    return this;
+  }
+
+  /** @returns the difference of the smallest script that it has found with one */
+  search(scripts: fc.Arbitrary<Script>, options: fc.Parameters<[Script]>): Promise<Error | undefined> {
+    return fc
+      .assert(
+        fc.property(scripts, (script) => this.#compare(script)),
+        options,
+      )
+      .then(
+        () => undefined,
+        (error: Error) => new Error(`seed ${options.seed}: ${(error.cause as Error | undefined)?.message}`),
+      );
+  }
+
+  async #compare(script: Script): Promise<void> {
+    const steps = [...script.habits.flat(), ...WHOLE_STATE];
+    const direct = await this.#directly(script, steps, async (_, responses) => responses);
+    const { responses, stays, moves, crashes } = await this.#throughProxy(script, steps, direct);
+    const last = responses.length - 1;
+    const fail = (what: string, at: number): never => {
+      const story = steps
+        .slice(0, at + 1)
+        .map((step) => JSON.stringify(step))
+        .filter((line, index, all) => line !== all[index - 2] || line !== all[index - 1]);
+      const { deprecatesEof, tracksSession } = script;
+      throw new Error(
+        [
+          what,
+          JSON.stringify({ deprecatesEof, tracksSession }),
+          ...story,
+          ...this.#proxied.logged.slice(-1),
+        ].join('\n'),
+      );
+    };
+    const logged = [...this.#proxied.logged];
+    for (const at of stays)
+      if (!(await this.#directly(script, steps.slice(0, at), (runner) => runner.holdsSomething())))
+        fail(`a session that holds nothing has not moved ${logged.at(-1) ?? ''}`, at);
+    const isEqual = responses[last] === direct[last];
+    if (!isEqual && !(await this.#isExcused(script, steps.slice(0, last + 1), responses[last] ?? '')))
+      fail(`${logged.at(-1) ?? ''}\ndirect:  ${direct[last]}\nproxied: ${responses[last]}`, last);
+    this.total.sessions += 1;
+    this.total.responses += last;
+    if (!isEqual) return;
+    this.total.complete += 1;
+    this.total.moves += moves;
+    this.total.crashes += crashes;
+  }
+
+  /** A crash may end a transaction or a connection. After a move, only a sequence's previous value is gone, for a session that had one. Dynamic SQL may read it. */
+  async #isExcused(script: Script, steps: readonly Step[], response: string): Promise<boolean> {
+    if (steps.some((step) => 'event' in step && step.event === 'crash'))
+      return response === CLOSED || response.startsWith('error 1213');
+    if (response !== CLOSED || !/previous|execute /i.test(JSON.stringify(steps.at(-1)))) return false;
+    return this.#directly(script, steps.slice(0, -1), async ({ client }) => {
+      await client.query('SET character_set_results = latin1; UNLOCK TABLES');
+      return (await client.value('SELECT LASTVAL(app.numbers) LIMIT 1')) !== 'NULL';
+    });
+  }
+
+  async #begin(port: number, script: Script): Promise<StepRunner> {
+    await this.#proxied.untilUnused();
+    // In a domain of its own, a session's GTIDs count from 1.
+    await this.#proxied.admin.query(`${DATA} SET GLOBAL gtid_domain_id = ${(domain += 1)}`);
+    const client = await RawClient.open(port, ACCOUNT, { ...script, hidesTracking: true });
+    // A new connection has the FOUND_ROWS() of an earlier one, and may have its count of warnings.
+    await client.query('SELECT 1 FROM t LIMIT 1');
+    return new StepRunner(client);
+  }
+
+  async #directly<T>(
+    script: Script,
+    steps: readonly Step[],
+    then: (runner: StepRunner, responses: string[]) => Promise<T>,
+  ): Promise<T> {
+    const runner = await this.#begin(this.#proxied.server.port, script);
+    const responses: string[] = [];
+    for (const step of steps) responses.push('event' in step ? '' : await runner.run(step));
+    return then(runner, responses).finally(() => runner.client.close());
+  }
+
+  async #cause(
+    event: Event,
+    run: { stays: number[]; moves: number; crashes: number },
+    at: number,
+  ): Promise<void> {
+    const hasServer = (): boolean => this.#proxied.proxy.sessions.some(({ server }) => server !== undefined);
+    const hadServer = hasServer();
+    await this.#proxied[event]();
+    if (event === 'move' && hasServer() && run.crashes === 0) run.stays.push(at);
+    if (hadServer && !hasServer()) run[event === 'move' ? 'moves' : 'crashes'] += 1;
+  }
+
+  /** It ends at the first difference. `stays` are the moves that the session has not made. */
+  async #throughProxy(script: Script, steps: readonly Step[], expected: readonly string[]) {
+    const proxied = this.#proxied;
+    const runner = await this.#begin(proxied.port, script);
+    const run = { responses: [] as string[], stays: [] as number[], moves: 0, crashes: 0 };
+    proxied.logged.length = 0;
+    for (const [at, step] of steps.entries()) {
+      if ('event' in step) await this.#cause(step.event, run, at);
+      const response = 'event' in step ? '' : await runner.run(step).catch(closed);
+      if (run.responses.push(response) > 0 && response !== expected[at]) break;
+    }
+    runner.client.close();
+    return run;
+  }
+}
+
+function closed(error: unknown): string {
+  if (!(error instanceof Closed)) throw error;
+  return CLOSED;
 }

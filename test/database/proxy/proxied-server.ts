@@ -1,19 +1,28 @@
 /** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import type { StatementReport } from '../../../src/database/activity/query-figures.ts';
 import { QueryStore } from '../../../src/database/activity/query-store.ts';
 import { connectionOptions } from '../../../src/database/connection-url.ts';
 import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
-import { resumeProcedureSql } from '../../../src/database/proxy/resume-procedure.ts';
+import { proxyRoutinesSql } from '../../../src/database/proxy/moving/routines.ts';
 import { singleServerFeed } from '../../../src/database/proxy/routing/news-feed.ts';
 import type { Access } from '../../../src/database/proxy/routing/news.ts';
 import { Routes } from '../../../src/database/proxy/routing/routes.ts';
 import { SqlProxy } from '../../../src/database/proxy/sql-proxy.ts';
 import { startMariadb, testAccounts, type TestServer } from '../../support/mariadb.ts';
-import { until } from '../command.ts';
 import { RawClient, type ClientOptions } from './raw-client.ts';
 
 export const ACCOUNT = testAccounts.migrator;
+
+/** A differential test waits for something tens of thousands of times, so this polls more often than other tests do. */
+async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
+  const giveUp = performance.now() + 120_000;
+  while (!(await isSo())) {
+    if (performance.now() > giveUp) throw new Error(`not so: ${what}`);
+    await delay(1);
+  }
+}
 
 export class ProxiedServer {
   readonly server: TestServer;
@@ -58,7 +67,7 @@ export class ProxiedServer {
   static async start(options: readonly string[] = [], isEncrypted = false): Promise<ProxiedServer> {
     const server = await startMariadb(testAccounts, ['--max-allowed-packet=64M', ...options]);
     const admin = await createConnection({ ...connectionOptions(server.url()), multipleStatements: true });
-    for (const sql of resumeProcedureSql('app')) await admin.query(sql);
+    for (const sql of proxyRoutinesSql('app')) await admin.query(sql);
     const proxied = new ProxiedServer(server, admin, isEncrypted);
     proxied.port = await proxied.proxy.listen('writes', '127.0.0.1', 0);
     return proxied;
@@ -73,23 +82,40 @@ export class ProxiedServer {
     this.feed.publish();
   }
 
+  /** Makes the proxy forget what it knows of the schema, as the beginning of any change does. */
+  announce(): void {
+    this.offer('full');
+    this.offer('open');
+  }
+
   open(options?: ClientOptions): Promise<RawClient> {
     return RawClient.open(this.port, ACCOUNT, options);
   }
 
   /** A planned change. Sessions with open work stay, as when the change is given up. */
   async move(): Promise<void> {
-    const draining = this.feed.drainServer();
+    const sessions = this.#sessions();
+    this.offer('draining');
     await until('the sessions have left', () =>
-      this.#sessions().every((one) => one.server === undefined || one.state.hasOpenWork),
+      sessions.every((one) => one.server === undefined || (one.state.hasOpenWork && one.phase !== 'working')),
     );
-    this.feed.resume();
-    await draining;
+    this.offer('open');
+  }
+
+  /** Gives the proxy an occasion to read the sessions. Whether it has must not change any answer. */
+  async pause(): Promise<void> {
+    this.skipped += 1_000;
+    await delay(60);
+  }
+
+  async untilUnused(): Promise<void> {
+    await until('the last session has ended', async () => (await this.running()).length === 0);
   }
 
   /** The server ends its side of every connection without notice. */
   async crash(): Promise<void> {
     const servers = this.#sessions().flatMap(({ server }) => server ?? []);
+    this.announce();
     for (const { id } of servers) await this.admin.query(`KILL ${id}`).catch(() => undefined);
     await until('the proxy has noticed', () => servers.every(({ isOpen }) => !isOpen));
     await until(

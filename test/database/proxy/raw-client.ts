@@ -17,6 +17,10 @@ export class Closed extends Error {}
 export interface ClientOptions {
   readonly deprecatesEof?: boolean;
   readonly tracksSession?: boolean;
+  /** Further ones that it names in its login. */
+  readonly capabilities?: number;
+  /** The server sends some of its trackers' entries with whichever later packet has a report, so this removes them all. */
+  readonly hidesTracking?: boolean;
 }
 
 export class RawClient {
@@ -28,6 +32,8 @@ export class RawClient {
   #wake = (): void => undefined;
   #sequence = 0;
   #scramble: Buffer = Buffer.alloc(0);
+  /** The OK packets, with the position of their status. */
+  readonly #ends = new WeakMap<Buffer, number>();
   id = 0;
 
   private constructor(socket: Socket, account: Account, options: ClientOptions) {
@@ -50,7 +56,13 @@ export class RawClient {
     // Database, local files, protocol 4.1, transactions, secure connection, several statements and results, and plugins.
     const capabilities =
       0x0f_a2_88 | (options.tracksSession ? 1 << 23 : 0) | (options.deprecatesEof ? 1 << 24 : 0);
-    const head = bytes(int32(capabilities), int32(1 << 30), [45], Buffer.alloc(19), int32(4));
+    const head = bytes(
+      int32(capabilities | (options.capabilities ?? 0)),
+      int32(1 << 30),
+      [45],
+      Buffer.alloc(19),
+      int32(4),
+    );
     client.#write(
       bytes(head, `${account.user}\0`, [20], client.#token(client.#scramble), 'app\0mysql_native_password\0'),
     );
@@ -118,7 +130,7 @@ export class RawClient {
     else if (code === 0x1c || code === 0x04) await this.#rows(next);
     else while (((await this.#result(next, file)) & 8) !== 0);
     this.#sequence = 0;
-    return packets;
+    return packets.map((packet) => withoutTracking(packet, this.#ends.get(packet)));
   }
 
   async #prepared(next: () => Promise<Buffer>): Promise<void> {
@@ -157,7 +169,9 @@ export class RawClient {
       return packet.readUInt16LE(3);
     }
     const after = (at: number): number => at + ({ 0xfc: 3, 0xfd: 4, 0xfe: 9 }[packet[at] ?? 0] ?? 1);
-    return packet.readUInt16LE(after(after(1)));
+    const status = packet.readUInt16LE(after(after(1)));
+    if (this.#options.hidesTracking === true) this.#ends.set(packet, after(after(1)));
+    return status;
   }
 
   #write(payload: Buffer): void {
@@ -195,9 +209,18 @@ export class RawClient {
   }
 }
 
+function withoutTracking(packet: Buffer, statusAt: number | undefined): Buffer {
+  if (statusAt === undefined) return packet;
+  packet.writeUInt16LE(packet.readUInt16LE(statusAt) & ~0x40_00, statusAt);
+  const infoLength = packet[statusAt + 4] ?? 0;
+  return packet.subarray(0, statusAt + 4 + (infoLength === 0 ? 0 : 1 + infoLength));
+}
+
 /** Returns text that differs whenever the packets do. */
 export function describe(packets: readonly Buffer[]): string {
   const one = (packet: Buffer): string => {
+    if (packet[0] === 0xff && [1243, 1421].includes(packet.readUInt16LE(1)))
+      return `error ${packet.readUInt16LE(1)}`;
     if (packet[0] === 0xff) return `error ${packet.readUInt16LE(1)} ${packet.toString('latin1', 3)}`;
     if (packet.length > 300) return `${packet.length} bytes ${sha1(packet).toString('hex')}`;
     return packet.toString('latin1').replaceAll(/[^ -~]/g, (byte) => `<${byte.codePointAt(0)}>`);

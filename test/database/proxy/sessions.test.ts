@@ -21,7 +21,10 @@ before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'holdfast-proxy-'));
   const pem = join(folder, 'server.pem');
   await writeFile(pem, makeGroupCertificate());
-  proxied = await ProxiedServer.start([`--ssl-cert=${pem}`, `--ssl-key=${pem}`], true);
+  proxied = await ProxiedServer.start(
+    [`--ssl-cert=${pem}`, `--ssl-key=${pem}`, '--maximum-max-sort-length=100000'],
+    true,
+  );
 });
 after(async () => {
   await proxied.close();
@@ -47,13 +50,13 @@ const isRunning = (text: string): Promise<void> =>
 const waits = (count: number): Promise<void> =>
   until('they wait', () => proxied.proxy.counts.waiting === count);
 
-test("the client has the server's own connection id, keeps it, and its statements are encrypted", async () => {
+test("the client has the server's own connection id, which agrees with its locks after a move, and its statements are encrypted", async () => {
   assert.deepEqual(
     (await proxied.running()).map(({ id }) => id).filter((id) => id === client.id),
     [client.id],
   );
   await proxied.move();
-  assert.equal(await client.value('SELECT CONNECTION_ID()'), String(client.id));
+  assert.equal(await client.value(`SELECT GET_LOCK('a', 0) AND IS_USED_LOCK('a') = CONNECTION_ID()`), '1');
   assert.match(
     await client.value(
       `SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = 'Ssl_version'`,
@@ -129,41 +132,176 @@ test('a statement in flight gets error 1213 in a transaction, and closes the con
   assert.equal(await rows(), 1);
 });
 
-test('state that cannot move closes the connection, also if a routine has made it', async () => {
+/** Waits until the proxy has read the idle sessions. */
+const untilRead = (): Promise<void> =>
+  until('they are read', () => {
+    proxied.skipped += 1_000;
+    return proxied.proxy.sessions.every(({ state, phase }) => !state.hasRun && phase === 'idle');
+  });
+
+test('what cannot move gets its time, and then its connection is closed, also if a routine has made it', async () => {
   await proxied.admin.query(`CREATE FUNCTION locks() RETURNS INT RETURN GET_LOCK(CONCAT(UUID()), 0);
-    CREATE PROCEDURE assigns() SELECT 1 INTO @a; CREATE PROCEDURE fails() BEGIN CREATE TEMPORARY TABLE s (a INT); SIGNAL SQLSTATE '45000'; END`);
-  const leaving = [
-    'SET @a = 1',
-    'SELECT @a := 1',
+    CREATE PROCEDURE fails() BEGIN CREATE TEMPORARY TABLE s (a INT); SIGNAL SQLSTATE '45000'; END`);
+  const holding = [
     'CREATE TEMPORARY TABLE s (a INT)',
     `PREPARE s FROM 'DO 0'`,
     'HANDLER t OPEN',
     'DO locks()',
-    'CALL assigns()',
     'CALL fails()',
+    'LOCK TABLES t READ',
   ];
   for (const change of ['move', 'crash'] as const) {
-    const clients = await Promise.all(leaving.map(() => proxied.open()));
-    await Promise.all(clients.map((one, index) => one.query(leaving[index] ?? '')));
-    await proxied[change]();
+    const clients = await Promise.all(holding.map(() => proxied.open()));
+    await Promise.all(clients.map((one, index) => one.query(holding[index] ?? '')));
+    if (change === 'move') await proxied.move();
+    if (change === 'move') for (const one of clients) assert.equal(await one.value('SELECT 1'), '1');
+    await proxied.crash();
     for (const [index, one] of clients.entries())
-      await assert.rejects(one.query('SELECT 1'), Closed, `${change}: ${leaving[index]}`);
+      await assert.rejects(one.query('SELECT 1'), Closed, `${change}: ${holding[index]}`);
   }
 });
 
-test('a released lock, a failed statement and such routines do not keep a connection from a planned move', async () => {
-  await proxied.admin.query(
-    'CREATE PROCEDURE reports() BEGIN CREATE TEMPORARY TABLE s (a INT); SET @a = 1; END',
-  );
+test('a session that has cleaned up survives a crash once it has been idle, even if any statement may hide state', async () => {
+  await proxied.admin.query(`CREATE FUNCTION locks() RETURNS INT RETURN GET_LOCK('hidden', 0)`);
+  proxied.announce();
+  proxied.skipped += 3_600_000;
+  const plain = await proxied.open();
+  await plain.query('SELECT 1');
   for (const sql of [
     `DO GET_LOCK('a', 0)`,
     `DO RELEASE_LOCK('a')`,
-    'INSERT INTO t VALUES (1), (1)',
-    `SELECT 'a@b', @unset IS NULL`,
+    `DO LENGTH('${'x'.repeat(300_000)}')`,
+    'SELECT @a := 1 / 8',
   ])
     await client.query(sql);
+  await untilRead();
+  await proxied.crash();
+  assert.equal(await client.value('SELECT CONCAT(@a, FOUND_ROWS())'), '0.1250000001');
+  assert.equal(await plain.value('SELECT 1'), '1');
+});
+
+test('a session keeps its values where the next server has other defaults, and is closed and counted if one differs', async (t) => {
+  t.after(() => proxied.admin.query('SET GLOBAL time_zone = DEFAULT, GLOBAL max_sort_length = DEFAULT'));
   await proxied.move();
-  assert.equal(await client.value('SELECT 1'), '1');
+  await proxied.admin.query(`SET GLOBAL time_zone = '+09:00'`);
+  proxied.announce();
+  assert.equal(await client.value('SELECT @@time_zone'), 'SYSTEM');
+  await client.query('SET max_sort_length = 200000');
+  await proxied.move();
+  // The server's options allow less than this.
+  const { own } = proxied.proxy.sessions[0]?.state.settings.variables ?? assert.fail();
+  assert.equal(own.get('max_sort_length'), '100000');
+  (own as Map<string, string>).set('max_sort_length', '200000');
+  const before = proxied.proxy.counts.events.closed;
+  await assert.rejects(client.query('SELECT 1'), Closed);
+  assert.equal(proxied.proxy.counts.events.closed, before + 1);
+  assert.match(proxied.logged.at(-1) ?? '', /its max_sort_length differs on the next server/);
+});
+
+test("a sequence's previous value is never read as NULL, not even by a default or a procedure", async () => {
+  await proxied.admin.query(
+    `CREATE SEQUENCE s; CREATE PROCEDURE p() INSERT INTO t VALUES (IFNULL(LASTVAL(s), 0))`,
+  );
+  const [caller, inserter] = [await proxied.open(), await proxied.open()];
+  for (const one of [caller, inserter]) await one.query('DO NEXTVAL(s)');
+  await proxied.move();
+  await assert.rejects(caller.query('CALL p()'), Closed);
+  assert.equal(await inserter.value('SELECT 1'), '1');
+  await proxied.admin.query('CREATE TABLE d (n INT DEFAULT (PREVIOUS VALUE FOR s))');
+  await proxied.move();
+  await assert.rejects(inserter.query('INSERT INTO d () VALUES ()'), Closed);
+  assert.equal(await client.value('SELECT NEXTVAL(s) = LASTVAL(s)'), '1');
+  assert.equal(await rows(), 0);
+});
+
+test('a switchover does not wait for a long read, which finishes on the old server, and the session then moves', async () => {
+  await proxied.admin.query('BEGIN; INSERT INTO t VALUES (1)');
+  await client.query('SET @a = 1 + 1');
+  const report = client.value('SELECT COUNT(*) FROM t LOCK IN SHARE MODE');
+  await isRunning('SHARE MODE');
+  const [session] = proxied.proxy.sessions;
+  const route = session?.server?.route ?? assert.fail();
+  await until('the drain is over', () => proxied.feed.drainPrimary() && route.news?.primary === 'paused');
+  assert.equal(session?.isLeaving(route), false);
+  proxied.offer('closed');
+  await until('the proxy knows', () => proxied.proxy.sessions[0]?.server?.route.news?.primary === 'closed');
+  await proxied.admin.query('COMMIT');
+  assert.equal(await report, '1');
+  await until('it has left', () => proxied.proxy.sessions[0]?.server === undefined);
+  proxied.feed.resume();
+  proxied.offer('open');
+  assert.equal(await client.value('SELECT @a'), '2');
+});
+
+test('a long statement stays prepared, and its long execution gets the types that the client has sent only once', async () => {
+  const id =
+    (await client.run(bytes([0x16], `SELECT LENGTH(?) /* ${'x'.repeat(300_000)} */ AS n`)))[0]?.subarray(
+      1,
+      5,
+    ) ?? '';
+  await client.run(bytes([0x17], id, [0], int32(1), [0, 1, 0xfc, 0, 1], 'a'));
+  await proxied.move();
+  const response = await client.run(
+    bytes([0x17], id, [0], int32(1), [0, 0, 0xfd], int32(300_000).subarray(0, 3), Buffer.alloc(300_000)),
+  );
+  assert.equal(response.at(-2)?.readUInt32LE(2), 300_000);
+});
+
+test('no connection gets an id that another session has had', async () => {
+  const [{ id: next }] = (
+    await proxied.admin.query<RowDataPacket[]>('SELECT MAX(ID) + 1 AS id FROM information_schema.PROCESSLIST')
+  )[0] as [{ id: number }];
+  // As if it had these from an earlier server.
+  for (let id = next; id < next + 8; id += 1) proxied.proxy.sessions[0]?.ids.claim(id);
+  const other = await proxied.open();
+  assert.ok(other.id >= next + 8);
+  assert.equal(await other.value('SELECT CONNECTION_ID()'), String(other.id));
+});
+
+test('a driver can compress, and a capability that the proxy lacks is refused by name', async () => {
+  const driver = await createConnection({
+    ...ACCOUNT,
+    host: '127.0.0.1',
+    port: proxied.port,
+    database: 'app',
+    compress: true,
+  });
+  const text = randomBytes(9_000_000).toString('hex');
+  await driver.query('SET @a = 5');
+  await proxied.move();
+  assert.deepEqual((await driver.execute('SELECT @a AS a, REVERSE(?) AS text', [text]))[0], [
+    { a: 5, text: Buffer.from(text).reverse().toString() },
+  ]);
+  await driver.end();
+  await assert.rejects(proxied.open({ capabilities: 1 << 26 }), /error 1235 .*zstd compression/);
+});
+
+test("a client gets the reports that it has asked for, and not the proxy's", async () => {
+  const sql = `SET time_zone = '+01:00'; BEGIN; INSERT INTO t VALUES (1); ROLLBACK; USE app`;
+  const [direct, own] = [
+    await RawClient.open(proxied.server.port, ACCOUNT, { tracksSession: true }),
+    await proxied.open({ tracksSession: true }),
+  ];
+  const expected = describe(await direct.query(sql));
+  assert.match(expected, /time_zone/);
+  assert.equal(describe(await own.query(sql)), expected);
+});
+
+test('a service that leaks prepared statements leaves some for the others', async (t) => {
+  await proxied.admin.query('SET GLOBAL max_prepared_stmt_count = 1200');
+  t.after(() => proxied.admin.query('SET GLOBAL max_prepared_stmt_count = DEFAULT'));
+  let [held, response] = [-1, ''];
+  for (; !response.startsWith('error'); held += 1)
+    response = describe(await client.run(bytes([0x16], 'SELECT 1')));
+  assert.match(response, /^error 1461 .*its share/);
+  assert.equal(held, 600);
+  const other = await RawClient.open(proxied.port, testAccounts.services[0] ?? ACCOUNT);
+  assert.doesNotMatch(describe(await other.run(bytes([0x16], 'SELECT 1'))), /error/);
+});
+
+test('nothing is sent in plain text to a server that offers no TLS', async () => {
+  const plain = await ProxiedServer.start([], true);
+  await assert.rejects(plain.open(), /offers no TLS/).finally(() => plain.close());
 });
 
 test('a paused server slows statements down and cuts nothing', async () => {
@@ -194,7 +332,7 @@ test('without a primary, logins succeed, statements get an error that says so, a
     assert.match(error, /error 1047 .*has had no primary for 600 s/);
   proxied.offer('open');
   assert.equal(await client.value('SELECT COUNT(*) FROM t'), '0');
-  assert.equal(await newcomer.value('SELECT CONCAT(DATABASE(), CONNECTION_ID())'), `app${newcomer.id}`);
+  assert.equal(await newcomer.value('SELECT DATABASE()'), 'app');
 });
 
 test('only so many connections wait', async (t) => {

@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { rankQueries } from '../../../src/database/activity/query-ranking.ts';
+import { command, COMMAND } from '../../../src/database/proxy/protocol/packets.ts';
+import { CommandReader } from '../../../src/database/proxy/read-command.ts';
+import { examineStatement } from '../../../src/database/proxy/statistics/examine-statement.ts';
 import { until } from '../command.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 
@@ -13,7 +16,10 @@ before(async () => {
   await proxied.admin
     .query(`USE app; CREATE TABLE t (id INT PRIMARY KEY, größe INT, KEY größe (größe)); CREATE TABLE calls (id INT);
     INSERT INTO t SELECT seq, seq % 10 FROM seq_1_to_1000;
-    CREATE FUNCTION counted() RETURNS INT DETERMINISTIC BEGIN INSERT INTO calls VALUES (1); RETURN 1; END`);
+    CREATE FUNCTION counted() RETURNS INT DETERMINISTIC BEGIN INSERT INTO calls VALUES (1); RETURN 1; END;
+    CREATE SEQUENCE tickets NOCACHE; CREATE FUNCTION ticket() RETURNS INT DETERMINISTIC RETURN NEXTVAL(tickets) * 0 + 1;
+    CREATE FUNCTION locked() RETURNS INT DETERMINISTIC RETURN GET_LOCK('held', 0);
+    CREATE VIEW locking AS SELECT id FROM t WHERE id = locked()`);
 });
 after(() => proxied.close());
 
@@ -86,6 +92,81 @@ test('text and prepared statements get their plan and their rows, and nothing ru
     await client.query('SELECT MAX(id) + 1 FROM t');
   });
   assert.equal(await value(client, 'SELECT COUNT(*) + @@read_only FROM calls'), calls);
+});
+
+test('a statement that calls a stored function or takes a lock is not examined, not even through a view', async (t) => {
+  const client = await open(t);
+  const statements = async (): Promise<number> =>
+    Number(
+      await value(
+        proxied.admin,
+        `SELECT COUNT(*) FROM mysql.general_log WHERE argument RLIKE '^(EXPLAIN|ANALYZE)'`,
+      ),
+    );
+  const examines = async (sql: string): Promise<boolean> => {
+    const before = await statements();
+    await client.query(sql);
+    const session = proxied.proxy.sessions.at(-1) ?? assert.fail();
+    await examineStatement(
+      proxied.proxy,
+      session,
+      new CommandReader().read(command(COMMAND.query, sql), session.state),
+      0,
+    );
+    return (await statements()) > before;
+  };
+  proxied.hasStatistics = false;
+  t.after(() => (proxied.hasStatistics = true));
+  await proxied.admin.query(
+    `CREATE VIEW plain AS SELECT id FROM t; SET GLOBAL log_output = 'TABLE', general_log = ON`,
+  );
+  await until('no examination is left', async () => (await proxied.running()).length === 1);
+  assert.equal(await examines('SELECT * FROM plain WHERE id = 1'), true);
+  await proxied.admin.query(`CREATE VIEW direct AS SELECT GET_LOCK('held', 0) AS got FROM t LIMIT 1`);
+  for (const sql of [
+    'UPDATE t SET id = id WHERE id = ticket()',
+    'SELECT locked() FROM t WHERE id = 1',
+    'SELECT * FROM locking',
+    'SELECT * FROM direct',
+  ])
+    assert.equal(await examines(sql), false, sql);
+  await proxied.admin.query('SET GLOBAL general_log = OFF');
+});
+
+test('a statement whose client gives up is counted', async (t) => {
+  const client = await open(t);
+  client.query('SELECT SLEEP(600) AS abandoned').catch(() => undefined);
+  await until('it runs', async () =>
+    (await proxied.running()).some(({ info }) => info?.includes('abandoned')),
+  );
+  client.destroy();
+  await until('it is counted', async () => {
+    await proxied.proxy.recorder?.flush();
+    const { queries } = rankQueries(
+      proxied.queries,
+      { span: 1e9, limit: 99 },
+      { now: Date.now(), schemaChangedAt: 0 },
+    );
+    return queries.some(({ statement }) => statement.includes('abandoned'));
+  });
+});
+
+test('a blocked schema change ends with its client, and can be cancelled in a pause', async (t) => {
+  const [holder, leaver, cancelled] = [await open(t), await open(t), await open(t)];
+  const isOn = async ({ threadId }: Connection, text: string): Promise<boolean> =>
+    (await proxied.running()).some(({ id, info }) => id === threadId && (info ?? '').includes(text));
+  await holder.query('BEGIN');
+  await holder.query('SELECT * FROM calls');
+  leaver.query('ALTER TABLE calls ADD never INT').catch(() => undefined);
+  await until('it waits', () => isOn(leaver, 'ALTER TABLE'));
+  leaver.destroy();
+  await until('it has ended', async () => !(await isOn(leaver, '')));
+  const interrupted = assert.rejects(cancelled.query('ALTER TABLE calls ADD never INT'), { errno: 1317 });
+  await until('it pauses', () => isOn(cancelled, 'DO SLEEP'));
+  await holder.query(`KILL QUERY ${cancelled.threadId}`);
+  await interrupted;
+  await holder.query('COMMIT');
+  await assert.rejects(holder.query('SELECT never FROM calls'), { errno: 1054 });
 });
 
 test("a blocked schema change lets readers through, keeps the session's own limit, and leaves no setting", async (t) => {

@@ -45,9 +45,10 @@ export class ClientInput {
     this.#take(length);
   }
 
-  /** `nextPiece` returns the bytes from here on. */
-  beginStream(stream: Stream): void {
+  /** `nextPiece` returns the bytes from here on. It numbers their packets, because a client that compresses need not. */
+  beginStream(stream: Stream, sequence = 0): void {
     this.#stream = stream;
+    this.nextSequence = sequence;
     [this.#bytesLeft, this.#isLastPacket, this.#isContinued] = [0, false, false];
   }
 
@@ -65,7 +66,8 @@ export class ClientInput {
       if (this.#stream === undefined || this.#bytesLeft > 0 || first.length - at < HEADER)
         return this.#take(at);
       this.#beginPacket(first.readUIntLE(at, 3));
-      this.nextSequence = (first.readUInt8(at + 3) + 1) & 0xff;
+      first[at + 3] = this.nextSequence;
+      this.nextSequence = (this.nextSequence + 1) & 0xff;
     }
   }
 

@@ -9,11 +9,13 @@ const ZERO = Buffer.alloc(1);
 /** The length of a TLS request, which is also how a login begins. */
 const LOGIN_HEAD_BYTES = 32;
 
-/**
- * The capabilities that the proxy understands: those up to `deprecateEof`, without compression. Bits 29 to 31 only concern the
- * client library.
- */
-const KNOWN = ((2 * CAPABILITY.deprecateEof - 1) & ~CAPABILITY.compress) | (0b111 << 29);
+/** The proxy understands the capabilities up to `deprecateEof`. Bits 29 to 31 only concern the client library. */
+const KNOWN = (2 * CAPABILITY.deprecateEof - 1) | (0b111 << 29);
+/** These would change the packets. Clients also name others that were not offered, but then do without them. */
+const REFUSED = {
+  'zstd compression': CAPABILITY.zstd,
+  'optional result set metadata': CAPABILITY.optionalMetadata,
+};
 /**
  * MariaDB's own: progress reports, bulk operations and extended type information. Cached metadata is left out, because the next
  * server could not know what the client has cached.
@@ -64,7 +66,7 @@ export function parseGreeting(payload: Buffer): Greeting {
 
 /** Returns the server's greeting as the proxy offers it, with TLS and without what the proxy does not understand. */
 export function offered(server: Greeting, connectionId: number): Greeting {
-  const capabilities = (server.capabilities & KNOWN) | CAPABILITY.ssl;
+  const capabilities = (server.capabilities & KNOWN) | CAPABILITY.ssl | CAPABILITY.compress;
   return { ...server, connectionId, capabilities, extensions: server.extensions & KNOWN_EXTENSIONS };
 }
 
@@ -87,13 +89,21 @@ export function asksForTls(payload: Buffer): boolean {
   return payload.length === LOGIN_HEAD_BYTES && (payload.readInt32LE() & CAPABILITY.ssl) !== 0;
 }
 
+/** Returns the name of what a login needs and the proxy lacks, if anything. */
+export function unsupportedIn(payload: Buffer): string | undefined {
+  const fields = new Fields(payload);
+  const needed = CAPABILITY.protocol41 | CAPABILITY.secureConnection;
+  const low = fields.integer(2);
+  if ((low & needed) !== needed) return 'the protocol from before MySQL 4.1';
+  const high = fields.integer(2) << 16;
+  return Object.entries(REFUSED).find(([, capability]) => (high & capability) !== 0)?.[0];
+}
+
 export function parseLogin(payload: Buffer, greeting: Greeting): LoginRequest {
   const fields = new Fields(payload);
   const head = fields.bytes(LOGIN_HEAD_BYTES);
   const capabilities = head.readInt32LE() & (greeting.capabilities | CAPABILITY.mysql);
   const has = (capability: number): boolean => (capabilities & capability) !== 0;
-  if (!has(CAPABILITY.protocol41))
-    throw new ProtocolError('the client uses a protocol from before MySQL 4.1');
   const user = fields.terminated().toString('latin1');
   const token = has(CAPABILITY.longAuthData) ? fields.counted() : fields.bytes(fields.integer(1));
   const database = has(CAPABILITY.withDatabase) ? fields.terminated().toString('latin1') : '';
@@ -123,7 +133,7 @@ function parseLoginEnd(fields: Fields, capabilities: number): { isNative: boolea
 
 /** Returns how a login to a server begins. By itself, it asks for TLS. */
 export function loginHead(login: Login, isEncrypted: boolean): Buffer {
-  const without = CAPABILITY.ssl | CAPABILITY.longAuthData;
+  const without = CAPABILITY.ssl | CAPABILITY.longAuthData | CAPABILITY.compress;
   const own = TOWARDS_SERVER | CAPABILITY.withDatabase | (isEncrypted ? CAPABILITY.ssl : 0);
   const head = Buffer.alloc(LOGIN_HEAD_BYTES);
   head.writeInt32LE((login.capabilities & ~without) | own);

@@ -40,6 +40,8 @@ export const CAPABILITY = {
   longAuthData: 1 << 21,
   sessionTrack: 1 << 23,
   deprecateEof: 1 << 24,
+  optionalMetadata: 1 << 25,
+  zstd: 1 << 26,
 } as const;
 
 export const STATUS = {
@@ -181,6 +183,16 @@ export interface Completion {
   readonly insertId: number;
   readonly status: number;
   readonly warnings: number;
+  /** What an OK packet says about the session. An EOF packet has no room for it, so its report comes with a later OK packet. */
+  readonly report?: SessionReport;
+}
+
+/** The entries of the two trackers that the proxy turns on. Those about transactions come only when they have changed. */
+export interface SessionReport {
+  hasChanged: boolean;
+  /** The statements that would set up the current or next transaction again. */
+  characteristics?: string;
+  hasTableLocks?: boolean;
 }
 
 /** Parses an OK packet, which also ends rows if the client has deprecated EOF packets. */
@@ -196,38 +208,48 @@ export function parseEof(payload: Buffer): Completion {
   return { affectedRows: -1, insertId: 0, warnings: fields.integer(2), status: fields.integer(2) };
 }
 
+const TRACKER = { stateChange: 2, characteristics: 4, transactionState: 5 } as const;
+
 /**
- * Returns an OK packet's payload for a client.
- * @param keepsTracking whether the client has asked for the session's changes, which the proxy always gets
+ * Divides an OK packet into the report for the proxy, and the payload for the client.
+ * @param keeps which of the trackers' entries the client has asked for
  * @param info replaces the packet's text
  */
-export function okForClient(payload: Buffer, keepsTracking: boolean, info?: Buffer): Buffer {
+export function splitOk(
+  payload: Buffer,
+  keeps: 'none' | 'usual' | 'all',
+  info?: Buffer,
+): { readonly report: SessionReport; readonly forClient: Buffer } {
   const fields = new Fields(payload, 1);
   fields.count();
   fields.count();
   const statusAt = fields.at;
   const status = fields.integer(2);
   fields.integer(2);
-  const head = Buffer.from(payload.subarray(0, fields.at));
-  const own = fields.isOver ? Buffer.alloc(0) : fields.counted();
+  const head = payload.subarray(0, fields.at);
+  const own = fields.isOver ? fields.rest() : fields.counted();
   const text = info ?? own;
-  const changes = keepsTracking && !fields.isOver ? withoutOwnTracker(fields.counted()) : [];
-  if (changes.length > 0) return Buffer.concat([head, counted(text), counted(Buffer.concat(changes))]);
+  const { report, kept } = readEntries(fields.isOver ? fields.rest() : fields.counted(), keeps);
+  if (kept.length > 0)
+    return { report, forClient: Buffer.concat([head, counted(text), counted(Buffer.concat(kept))]) };
   head.writeUInt16LE(status & ~STATUS.stateChanged, statusAt);
-  return text.length === 0 ? head : Buffer.concat([head, counted(text)]);
+  return { report, forClient: text.length === 0 ? head : Buffer.concat([head, counted(text)]) };
 }
 
-/** The type of the entry that `session_track_state_change` adds. */
-const STATE_CHANGE = 2;
-
-function withoutOwnTracker(changes: Buffer): Buffer[] {
-  const [fields, kept] = [new Fields(changes), [] as Buffer[]];
+function readEntries(entries: Buffer, keeps: string): { report: SessionReport; kept: Buffer[] } {
+  const fields = new Fields(entries);
+  const report: SessionReport = { hasChanged: false };
+  const kept: Buffer[] = [];
   while (!fields.isOver) {
-    const [from, type] = [fields.at, fields.integer(1)];
-    fields.counted();
-    if (type !== STATE_CHANGE) kept.push(changes.subarray(from, fields.at));
+    const from = fields.at;
+    const type = fields.integer(1);
+    const data = fields.counted();
+    if (type === TRACKER.stateChange) report.hasChanged = true;
+    else if (type === TRACKER.characteristics) report.characteristics = data.toString('latin1', 1);
+    else if (type === TRACKER.transactionState) report.hasTableLocks = data.includes('L');
+    else if (keeps === 'usual') kept.push(entries.subarray(from, fields.at));
   }
-  return kept;
+  return { report, kept: keeps === 'all' && entries.length > 0 ? [entries] : kept };
 }
 
 /** Returns the payloads of whole packets that are not continued. */
@@ -237,11 +259,39 @@ export function payloadsOf(bytes: Buffer): Buffer[] {
   return payloads;
 }
 
-/** Returns the payloads of the rows in a result's packets. */
+/** Returns the payloads of the rows of a response's first result. */
 export function resultRows(result: Buffer, capabilities: number): Buffer[] {
   const [head = Buffer.alloc(0), ...others] = payloadsOf(result);
   const columns = new Fields(head).count();
-  return others.slice(columns + ((capabilities & CAPABILITY.deprecateEof) === 0 ? 1 : 0), -1);
+  const rest = others.slice(columns + ((capabilities & CAPABILITY.deprecateEof) === 0 ? 1 : 0));
+  return rest.slice(
+    0,
+    rest.findIndex(([first]) => first === MARKER.eof),
+  );
+}
+
+export interface Column {
+  /** The id of the collation in which its text is sent. */
+  readonly collation: number;
+  readonly type: number;
+}
+
+/** A column's definition ends with fields of fixed lengths. */
+export function resultColumns(result: Buffer): Column[] {
+  const [head = Buffer.alloc(0), ...others] = payloadsOf(result);
+  return others.slice(0, new Fields(head).count()).map((definition) => ({
+    collation: definition.readUInt16LE(definition.length - 12),
+    type: definition.readUInt8(definition.length - 6),
+  }));
+}
+
+/** A row of a result. Its text is Latin-1, which keeps the bytes. */
+export type Row = readonly (string | null)[];
+
+/** The first row of a result, or no values without one. */
+export interface FirstRow {
+  readonly row: Row;
+  readonly columns: readonly Column[];
 }
 
 /** Returns the values of a row in the text protocol. */
@@ -253,9 +303,4 @@ export function textValues(row: Buffer): (string | null)[] {
     values.push(isNull ? null : fields.counted().toString('latin1'));
   }
   return values;
-}
-
-/** Returns the values of the first row in a text result's packets, or none without a row. */
-export function firstRow(result: Buffer, capabilities: number): (string | null)[] {
-  return textValues(resultRows(result, capabilities)[0] ?? Buffer.alloc(0));
 }

@@ -124,7 +124,7 @@ test("a client's file ends at its empty packet, and the next command stays, wher
       (parts, next, cuts) => {
         const file = Buffer.concat([...parts, Buffer.alloc(0)].map((part, index) => packet(index + 2, part)));
         const [input, streamed] = [new ClientInput(), [] as Buffer[]];
-        input.beginStream('file');
+        input.beginStream('file', 2);
         for (const chunk of pieces(Buffer.concat([file, packet(0, next)]), cuts)) {
           input.push(chunk);
           for (let piece = input.nextPiece(); piece !== undefined; piece = input.nextPiece())

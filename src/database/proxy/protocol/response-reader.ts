@@ -7,12 +7,12 @@ import {
   HEADER,
   MARKER,
   MAX_PAYLOAD,
-  okForClient,
   packet,
   parseEof,
   parseError,
   parseOk,
   ProtocolError,
+  splitOk,
   STATUS,
   type Completion,
   type ServerError,
@@ -24,14 +24,19 @@ export type Shape = 'results' | 'cursor' | 'prepared' | 'rows' | 'one-packet';
 /** Gets one response. Each other method is called before `onData` gets the bytes that it is about. */
 export interface Receiver {
   readonly shape: Shape;
+  /** The client has turned on the proxy's trackers itself. */
+  readonly keepsAllTrackers?: boolean;
+  /** It is added to the sequence numbers, for a response that continues an earlier one. */
+  readonly sequenceOffset?: number;
   /** The bytes are valid only until the socket's buffer is used again. */
   onData(bytes: Buffer): void;
   onResult?(result: Completion): void;
-  onError?(error: ServerError): void;
+  /** With `withhold`, `onData` does not get the error's packet. */
+  onError?(error: ServerError, sequence: number): 'withhold' | void;
   /** @returns the id that the client gets for the statement */
   onPrepared?(id: number, parameters: number): number;
   /** The server waits for the file of a `LOAD DATA LOCAL`. */
-  onFileRequest?(): void;
+  onFileRequest?(sequence: number): void;
   onEnd(): void;
 }
 
@@ -125,6 +130,7 @@ export class ResponseReader {
     if (this.#isPassedUnread(length, length === 0 ? MARKER.ok : bytes[at + HEADER])) {
       this.#bytesLeft = length;
       this.#isContinued = length === MAX_PAYLOAD;
+      renumber(bytes, at, receiver);
       return at + HEADER;
     }
     if (end > bytes.length) {
@@ -133,11 +139,15 @@ export class ResponseReader {
       return at;
     }
     const payload = bytes.subarray(at + HEADER, end);
-    const replacement = this.#judge(payload, receiver);
+    const sequence = renumber(bytes, at, receiver);
+    const replacement =
+      payload[0] === MARKER.error
+        ? this.#fail(payload, sequence, receiver)
+        : this.#judge(payload, sequence, receiver);
     if (replacement === undefined) return end;
     this.#pass(bytes, at, receiver);
     this.#from = end;
-    if (!this.#isStopped) receiver.onData(packet(bytes.readUInt8(at + 3), replacement));
+    if (!this.#isStopped && replacement !== 'withhold') receiver.onData(packet(sequence, replacement));
     return end;
   }
 
@@ -152,22 +162,22 @@ export class ResponseReader {
   }
 
   /** @returns the payload to pass on instead */
-  #judge(payload: Buffer, receiver: Receiver): Buffer | undefined {
-    if (payload[0] === MARKER.error) this.#fail(parseError(payload), receiver);
-    else if (this.#state === 'one-packet') this.#state = 'ended';
+  #judge(payload: Buffer, sequence: number, receiver: Receiver): Buffer | undefined {
+    if (this.#state === 'one-packet') this.#state = 'ended';
     else if (this.#state === 'prepared') this.#readPrepared(payload, receiver);
     else if (this.#state === 'columns') this.#endColumns(payload, receiver);
     else if (payload[0] === MARKER.ok || payload[0] === MARKER.eof) return this.#complete(payload, receiver);
-    else if (payload[0] === MARKER.localFile) receiver.onFileRequest?.();
+    else if (payload[0] === MARKER.localFile) receiver.onFileRequest?.(sequence);
     else this.#beginColumns(payload);
     return undefined;
   }
 
-  #fail(error: ServerError, receiver: Receiver): void {
-    if (error.code === PROGRESS) return;
+  #fail(payload: Buffer, sequence: number, receiver: Receiver): 'withhold' | undefined {
+    const error = parseError(payload);
+    if (error.code === PROGRESS) return undefined;
     this.#packetsLeft = 0;
     this.#state = 'ended';
-    receiver.onError?.(error);
+    return receiver.onError?.(error, sequence) ?? undefined;
   }
 
   #readPrepared(payload: Buffer, receiver: Receiver): void {
@@ -203,14 +213,21 @@ export class ResponseReader {
     const isEof = this.#hasEofPackets && payload[0] === MARKER.eof;
     const result = isEof ? this.#readEof(payload) : parseOk(payload);
     this.#state = (result.status & STATUS.moreResults) === 0 ? 'ended' : 'results';
-    receiver.onResult?.(result);
-    const hasTracking = (result.status & STATUS.stateChanged) !== 0 && !isEof;
-    return hasTracking ? okForClient(payload, this.#keepsTracking) : undefined;
+    if (isEof || (result.status & STATUS.stateChanged) === 0) return void receiver.onResult?.(result);
+    const wanted = receiver.keepsAllTrackers === true ? 'all' : 'usual';
+    const { report, forClient } = splitOk(payload, this.#keepsTracking ? wanted : 'none');
+    receiver.onResult?.({ ...result, report });
+    return forClient;
   }
 
   #readEof(payload: Buffer): Completion {
     const result = parseEof(payload);
-    if (!this.#keepsTracking) payload.writeUInt16LE(result.status & ~STATUS.stateChanged, 3);
+    payload.writeUInt16LE(result.status & ~STATUS.stateChanged, 3);
     return result;
   }
+}
+
+/** @returns the packet's sequence number */
+function renumber(bytes: Buffer, at: number, { sequenceOffset = 0 }: Receiver): number {
+  return (bytes[at + 3] = (bytes.readUInt8(at + 3) + sequenceOffset) & 0xff);
 }

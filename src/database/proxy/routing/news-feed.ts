@@ -113,11 +113,9 @@ export class NewsFeed implements NewsSource, ClientDrain {
       if (!isUsable(access)) return access;
       return pausedAt === undefined ? 'draining' : 'paused';
     };
-    const others = scope === 'server' && {
-      coWriter: drained(offer.coWriter),
-      replica: drained(offer.replica),
-    };
-    return { ...offer, primary: drained(offer.primary), ...others };
+    const primary = drained(offer.primary);
+    if (scope === 'primary') return { ...offer, primary, keepsReads: true };
+    return { ...offer, primary, coWriter: drained(offer.coWriter), replica: drained(offer.replica) };
   }
 
   drainPrimary(): boolean {

@@ -26,6 +26,8 @@ export interface Offer {
   readonly coWriter: Access;
   readonly replica: Access;
   readonly epoch: number;
+  /** The drain is for a switchover, after which the server finishes the reads that are running. */
+  readonly keepsReads?: true;
 }
 
 export interface AgentAddress {
@@ -34,7 +36,7 @@ export interface AgentAddress {
 }
 
 export interface News extends Offer {
-  /** It tells an agent with two addresses from two agents. */
+  /** The agent's run id. An agent that is reached at two addresses has the same one at both. */
   readonly run: string;
   /** It grows with each change of the offer. */
   readonly turn: number;

@@ -110,7 +110,7 @@ function silenceOf({ askedAt, news }: Route, now: number): number {
   return askedAt === undefined || news === undefined ? 0 : (now - askedAt) / news.timeout;
 }
 
-function isSilent(route: Route, now: number): boolean {
+export function isSilent(route: Route, now: number): boolean {
   return silenceOf(route, now) >= LEAVE;
 }
 

@@ -1,22 +1,16 @@
 /** Keeps a link to each of the database's agents, and tells the sessions when their routes may have changed. */
-import { OtherRelease } from '../../../base/calls/messages.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { hostAndPort } from '../../../base/host-and-port.ts';
 import type { Log } from '../../../base/log.ts';
 import { AgentLink } from './agent-link.ts';
-import type { AgentAddress, News, NewsSource, Role } from './news.ts';
-import { choose, newRoute, verdictOf, type Route, type Verdict } from './route-table.ts';
+import type { AgentAddress, NewsSource, Role } from './news.ts';
+import { choose, isSilent, verdictOf, type Route, type Verdict } from './route-table.ts';
 
 /** A server that has refused a connection gets the next one after this many ms. */
 const RETRY_DELAY = 100;
 
 export interface RoutesOptions {
   readonly sourceAt: (agent: AgentAddress) => NewsSource;
-  /**
-   * Returns the address that services without the proxy use. An agent of the previous release has no news, so this serves until an
-   * upgrade has restarted the primary.
-   */
-  readonly formerAddress?: (role: Role) => AgentAddress | undefined;
   readonly clock: () => number;
   readonly log: Log;
 }
@@ -26,7 +20,6 @@ export class Routes {
   readonly #links = new Map<string, AgentLink>();
   readonly #linkOf = new WeakMap<Route, AgentLink>();
   readonly #failures = new Map<AgentLink, unknown>();
-  readonly #former = new Map<Role, Route>();
   #routes: readonly Route[] = [];
   #seeds: readonly AgentAddress[] = [];
   #isHeld = false;
@@ -80,16 +73,20 @@ export class Routes {
 
   choose(role: Role): Route | undefined {
     if (this.#isHeld) return undefined;
-    return choose(this.#routes, role, this.#options.clock()) ?? this.#formerRoute(role);
+    return choose(this.#routes, role, this.#options.clock());
   }
 
   /** A session that is going to send something passes `isActive`, which keeps the route confirmed. */
   verdict(route: Route, role: Role, isActive: boolean): Verdict {
     const [now, link] = [this.#options.clock(), this.#linkOf.get(route)];
-    if (link === undefined) return this.isIncomplete ? 'use' : 'finish';
-    if (isActive || link.awaitsReport) link.renew(now);
+    if (isActive || link?.awaitsReport === true) link?.renew(now);
     const verdict = verdictOf(this.#routes, route, role, now);
     return this.#isHeld && (verdict === 'use' || verdict === 'improve') ? 'finish' : verdict;
+  }
+
+  /** Returns whether the server's agent responds, and so can end what must not go on there. */
+  isSupervised(route: Route): boolean {
+    return this.#linkOf.get(route)?.isConnected === true && !isSilent(route, this.#options.clock());
   }
 
   /** Asks every agent, for a session that waits. */
@@ -108,26 +105,6 @@ export class Routes {
 
   close(): void {
     for (const link of this.#links.values()) link.close();
-  }
-
-  #formerRoute(role: Role): Route | undefined {
-    const hasFormerAgent = [...this.#failures.values()].some((failure) => failure instanceof OtherRelease);
-    const address = hasFormerAgent && this.isIncomplete ? this.#options.formerAddress?.(role) : undefined;
-    if (address === undefined) return undefined;
-    const { host, port } = address;
-    const news: News = {
-      primary: 'open',
-      coWriter: 'closed',
-      replica: 'closed',
-      epoch: 0,
-      run: '',
-      turn: 0,
-      port,
-      peers: [],
-      timeout: 0,
-    };
-    const route = this.#former.getOrInsertComputed(role, () => newRoute(host, news));
-    return route.retryAt <= this.#options.clock() ? route : undefined;
   }
 
   /** An agent that nobody names any more stays for as long as it responds or has sessions. */

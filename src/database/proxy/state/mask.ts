@@ -24,3 +24,23 @@ export function masked(sql: string, hasEscapes: boolean): string {
   }
   return result;
 }
+
+/** One statement of a command. */
+export interface Piece {
+  readonly sql: string;
+  /** It is masked, in lower case, and has single spaces only, so that no pattern can backtrack over a long comment. */
+  readonly code: string;
+}
+
+export function piecesOf(sql: string, hasEscapes: boolean): Piece[] {
+  const pieces: Piece[] = [];
+  for (const { 0: part, index } of masked(sql, hasEscapes).matchAll(/[^;]+/g)) {
+    // JavaScript's own white space includes a byte that is a letter to MariaDB.
+    const code = part
+      .replaceAll(/[\t-\r ]+/g, ' ')
+      .replaceAll(/^ | $/g, '')
+      .toLowerCase();
+    if (code !== '') pieces.push({ sql: sql.slice(index, index + part.length), code });
+  }
+  return pieces;
+}

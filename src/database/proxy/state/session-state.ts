@@ -1,19 +1,16 @@
 /**
- * Follows a session through its commands and their results, and decides what becomes of it when its server goes. The rules:
- * nothing that may have written is sent twice, and a session that would differ on the next server is closed. Pure.
+ * What the proxy knows about a session: what the server last reported, and what has happened since. It decides what becomes of the session
+ * when its server goes without notice. Nothing that may have written is sent twice, and a session that is not known exactly is closed. Pure.
  */
-import { STATUS, type Completion } from '../protocol/packets.ts';
-import { NO_RESULTS, restorable, type LastResults } from './last-results.ts';
-import type { PreparedStatement } from './prepared-statement.ts';
-import { SessionJournal } from './session-journal.ts';
-import {
-  isDml,
-  type Reads,
-  type Setting,
-  type Statement,
-  type StatementKind,
-  type Traits,
-} from './statement-traits.ts';
+import { STATUS, type Completion, type SessionReport } from '../protocol/packets.ts';
+import { LastResults } from './last-results.ts';
+import { masked } from './mask.ts';
+import { NamedStatements } from './named-statements.ts';
+import { PreparedStatement, type Preparation } from './prepared-statement.ts';
+import { SettingsLog, type Change, type SettingsAt, type Snapshot } from './settings-log.ts';
+import { isDml, type Statement, type StatementKind, type Traits } from './statement-traits.ts';
+import type { StoredCode } from './stored-code.ts';
+import { ALWAYS_OWN, variablesIn, VOLATILE, type Literals } from './system-variables.ts';
 
 /** The command whose response had not ended when the server went. */
 export interface Interrupted {
@@ -28,54 +25,55 @@ export type Loss =
   | { readonly kind: 'resend' | 'roll-back' }
   | { readonly kind: 'close'; readonly reason: string };
 
-/** Why the schema's stored code may have left state that nobody has seen. See resume-procedure.ts. */
-export interface Doubt {
-  readonly hasCrashed: boolean;
-  /** An error or `SET STATEMENT` has hidden what a statement has changed, and whether that may have been a `CALL`. */
-  readonly lacksReport: boolean;
-  readonly hasCalled: boolean;
-}
-
-export const NO_DOUBT: Doubt = { hasCrashed: false, lacksReport: false, hasCalled: false };
-
 /** Outside a transaction, these have no effect beyond the session. */
 const REPEATABLE = new Set<StatementKind>(['setting', 'next-transaction', 'begin', 'commit', 'rollback']);
+const SETS_VARIABLES = new Set<StatementKind>(['setting', 'other-setting', 'program']);
 const LASTING_STATUS =
   STATUS.inTransaction |
   STATUS.autocommit |
   STATUS.noBackslashEscapes |
   STATUS.ansiQuotes |
   STATUS.inReadOnlyTransaction;
+/** The proxy keeps this much text of a session's prepared statements, and this many words that may be variables. */
+const MOST_STATEMENT_BYTES = 16 * 1024 * 1024;
+const MOST_NAMES = 1_000;
 
 export class SessionState {
-  readonly journal = new SessionJournal();
-  /** The server's last status, without the flags of one result. */
-  status: number = STATUS.autocommit;
-  /** The client's transaction is gone, and it has not been told yet. */
-  isRolledBack = false;
-  /** What the server was given when the session arrived. A part is unknown for as long as no statement has replaced it. */
-  results: LastResults = NO_RESULTS;
-  /** The server has refused to raise the warning that stands for earlier ones. */
-  lacksPlaceholder = false;
-  doubt = NO_DOUBT;
-  nextTransaction: readonly Setting[] = [];
+  settings = new SettingsLog();
+  userVariables: Literals = new Map();
+  /** The variables that the client may have set. Until the next report, it also has other words. */
+  named = new Set(ALWAYS_OWN);
+  results = new LastResults();
+  /** The prepared statements by the client's ids, oldest first. */
+  readonly statements = new Map<number, PreparedStatement>();
   /** Statements with an open cursor, or with long data that waits for its execution. */
   readonly unfinished = new Set<PreparedStatement>();
-  /** The sequences that have a previous value on this server. Undefined until the session has moved. */
-  knownSequences: Set<string> | undefined;
-  #unmovable: string | undefined;
-  #isSuspect = false;
-  #mayHoldNamedLock = false;
-  #holdsTableLocks = false;
-  #isInXa = false;
-  /** A statement has run since `SET TRANSACTION`, and may have used it up. */
-  #isNextTransactionUncertain = false;
+  /** The server's last status, without the flags of one result. */
+  status: number = STATUS.autocommit;
+  /** The statements that the server has reported for the next transaction, such as `SET TRANSACTION READ ONLY;`. */
+  nextTransaction = '';
+  hasTableLocks = false;
+  /** The client's transaction is gone, and it has not been told yet. */
+  isRolledBack = false;
+  /** What the last report has found that cannot move. */
+  held: string | undefined;
+  /** `exact` if the last report and the changes since are all of the state. With `parsing`, they still give the settings that parse a statement. */
+  knowledge: 'exact' | 'parsing' | 'none' = 'exact';
+  /** Statements have run since the last report, so stored code may have left something. It stays set across a crash. */
+  hasRun = false;
+  /** The server has reported a change that may be a temporary table or a `PREPARE`. */
+  mayHaveObjects = false;
+  mayHaveHandlers = false;
+  /** For each savepoint that has come before its transaction's first table, the statement that returns to it. No status shows those. */
+  earlySavepoints: string[] = [];
+  namedStatements = new NamedStatements();
+  /** What the server has said when the session arrived without some of its results. */
+  storedCode: StoredCode | undefined;
   #hasUsedServer = false;
-  /** What has happened since `results`. */
-  #rowCount: number | undefined = 0;
-  #hasRun = false;
-  #mayHaveInserted = false;
-  #mayHaveWarnings = false;
+  #isInXa = false;
+  /** Why the next report of a change need not be about its own statement. */
+  #pendingReport: 'withheld' | 'set-statement' | undefined;
+  #statementBytes = 0;
 
   get isInTransaction(): boolean {
     return (this.status & STATUS.inTransaction) !== 0;
@@ -85,166 +83,204 @@ export class SessionState {
     return (this.status & STATUS.noBackslashEscapes) === 0;
   }
 
-  /** The session is in the middle of something that it can only finish on its server. */
+  get hasOwnTrackers(): boolean {
+    return this.named.has('session_track_state_change') || this.named.has('session_track_transaction_info');
+  }
+
+  /** The session is in the middle of something that it can only finish on its server. What it held, it may have given up since. */
   get hasOpenWork(): boolean {
-    return (
-      this.#heldWork() !== undefined || this.#mayHoldNamedLock || (this.isInTransaction && !this.isRolledBack)
+    const stillHolds = this.held !== undefined && !this.hasRun;
+    return stillHolds || this.unfinished.size > 0 || (this.isInTransaction && !this.isRolledBack);
+  }
+
+  /** Whether the last snapshot still is the whole state. */
+  get isCurrent(): boolean {
+    return !this.hasRun && this.settings.variables !== undefined && this.settings.changes.length === 0;
+  }
+
+  /** The settings under which a statement is parsed now, if they are known. */
+  get parsing(): SettingsAt | undefined {
+    return this.knowledge === 'none' ? undefined : this.settings.end;
+  }
+
+  /** Why its prepared statements could not be prepared again. */
+  get lostStatement(): string | undefined {
+    const isLost = this.statements.values().some(({ sql, settings }) => sql === '' || settings === undefined);
+    return isLost ? 'it has more prepared statements than the proxy keeps' : undefined;
+  }
+
+  addStatement(preparation: Preparation, parameters: number): PreparedStatement {
+    const fits = this.#statementBytes + preparation.sql.length <= MOST_STATEMENT_BYTES;
+    const statement = new PreparedStatement(
+      fits ? preparation : { ...preparation, sql: '' },
+      parameters,
+      this.parsing,
     );
+    this.statements.set(statement.id, statement);
+    this.#statementBytes += statement.sql.length;
+    return statement;
   }
 
-  /** Why the session cannot move, if that is known without asking the server. */
-  get unmovable(): string | undefined {
-    if (!this.journal.isComplete) return 'it has more settings or prepared statements than the proxy keeps';
-    return this.#isNextTransactionUncertain
-      ? 'it is unclear whether its SET TRANSACTION still holds'
-      : this.#unmovable;
+  removeStatement(statement: PreparedStatement): void {
+    this.statements.delete(statement.id);
+    this.unfinished.delete(statement);
+    this.#statementBytes -= statement.sql.length;
+    // It may have been what kept the session from moving.
+    this.hasRun ||= this.held !== undefined;
   }
 
-  /** It would certainly move without a loss. */
-  get movesFreely(): boolean {
-    return this.unmovable === undefined && !this.#isSuspect && !this.doubt.lacksReport && !this.hasOpenWork;
-  }
-
-  /** Whether a move has lost any of the last results. */
-  get lacksResults(): boolean {
-    const { rowCount, foundRows, insertId } = this.results;
-    return [rowCount, foundRows, insertId].includes(undefined);
-  }
-
-  /** Returns the state after a `COM_RESET_CONNECTION`, which keeps the schema and `FOUND_ROWS()`. */
+  /** Returns the state after a `COM_RESET_CONNECTION`. It keeps the schema, and drops what the login's capabilities had set. */
   afterReset(): SessionState {
-    const [next, { schema }] = [new SessionState(), this.journal];
-    if (schema !== undefined) next.journal.record(schema);
+    const next = new SessionState();
+    const { variables, changes } = this.settings;
+    const schema = variables?.own.get('schema') ?? 'NULL';
+    const use =
+      changes.findLast(({ isUse }) => isUse)?.sql ?? (schema === 'NULL' ? undefined : `USE ${schema}`);
+    if (use !== undefined) next.settings.add({ sql: use, isUse: true });
+    next.settings.add({
+      sql: 'SET sql_mode = DEFAULT, wait_timeout = DEFAULT, collation_database = @@global.collation_database',
+    });
+    next.named.add('sql_mode').add('wait_timeout');
     next.status = this.status;
-    next.results = { ...NO_RESULTS, foundRows: this.results.foundRows };
-    next.#hasRun = this.#hasRun;
+    next.results = this.results.afterReset();
+    if (this.knowledge === 'none') next.knowledge = 'none';
     return next;
   }
 
-  #heldWork(): string | undefined {
-    if (this.#holdsTableLocks) return 'it holds table locks';
-    if (this.#isInXa) return 'it is in an XA transaction';
-    return this.unfinished.size > 0 ? 'it has an open cursor or long data' : undefined;
+  onSent(traits: Traits): void {
+    this.hasRun = this.#hasUsedServer = true;
+    this.results.onSent(traits);
+    const { own } = this.settings.variables ?? {};
+    if (traits.isSuspect || (own !== undefined && VOLATILE.some((name) => (own.get(name) ?? '0') !== '0')))
+      this.#suspect('parsing');
+    for (const statement of traits.statements)
+      if (statement.piece !== undefined) this.#onText(statement, statement.piece);
   }
 
-  pin(reason: string): void {
-    this.#unmovable ??= reason;
+  #onText({ kind, isAlwaysReported }: Statement, { sql, code }: NonNullable<Statement['piece']>): void {
+    if (isAlwaysReported === true) this.expectFalseReport();
+    this.mayHaveHandlers ||= !isDml({ kind }) && code.includes('handler');
+    if (!SETS_VARIABLES.has(kind)) return;
+    for (const name of variablesIn({ sql, code })) if (this.named.size < MOST_NAMES) this.named.add(name);
+    if (kind !== 'setting' || this.named.size >= MOST_NAMES) this.#suspect('none');
   }
 
-  onSent({ isSuspect, namedLock, reads, statements }: Traits): void {
-    this.#isSuspect ||= isSuspect;
-    [this.#hasRun, this.#hasUsedServer] = [true, true];
-    if (namedLock !== undefined) this.#mayHoldNamedLock = namedLock === 'get';
-    this.#mayHaveInserted ||= reads?.insertId === true || statements.some(mayInsert);
+  /** A `SET STATEMENT` is reported as a change when it begins, and again after it has ended. */
+  expectFalseReport(): void {
+    this.#pendingReport = 'set-statement';
+  }
+
+  #suspect(knowledge: 'parsing' | 'none'): void {
+    if (this.knowledge !== 'none') this.knowledge = knowledge;
   }
 
   /**
    * @param statement undefined for a command that runs none
-   * @param execution the packet to repeat, if the statement was a prepared one with parameters
+   * @param change how to repeat it, if it is a setting that can be repeated
    */
-  onResult(result: Completion, statement: Statement | undefined, execution?: Buffer): void {
+  onResult(result: Completion, statement: Statement | undefined, change?: Change): void {
+    this.results.onResult(result, statement);
+    const isSetting = statement?.kind === 'setting';
+    if (isSetting && (change === undefined || !this.settings.add(change))) this.#suspect('none');
     this.onStatus(result.status);
-    this.#rowCount = result.affectedRows;
-    this.#mayHaveInserted ||= result.insertId !== 0;
-    this.#replaceResults(statement?.kind === 'select' && result.affectedRows === -1, result.warnings > 0);
-    if (statement !== undefined) this.#onStatement(statement, execution);
-    if ((result.status & STATUS.stateChanged) !== 0) this.#onChange(statement);
+    if (result.report !== undefined) this.onReport(result.report, isSetting);
+    else if ((result.status & STATUS.stateChanged) !== 0) this.#onFlag();
+    if (statement !== undefined) this.#onSucceeded(statement);
+    // The client may have turned the reports off.
+    if (this.named.has('session_track_state_change')) this.onReport({ hasChanged: true }, false);
   }
 
-  #onChange(statement: Statement | undefined): void {
-    if (statement?.isAlwaysFlagged === true) this.doubt = { ...this.doubt, lacksReport: true };
-    else if (statement?.setting === undefined)
-      this.pin('it has a temporary table, a user variable or other state that the proxy cannot set up');
+  #onSucceeded(statement: Statement): void {
+    const { kind, piece, isAlwaysReported } = statement;
+    if (isAlwaysReported === true) this.expectFalseReport();
+    this.namedStatements.onEnd(statement, true);
+    if (kind === 'commit' || kind === 'rollback') this.earlySavepoints.length = 0;
+    if (
+      piece?.code.startsWith('savepoint') !== true ||
+      (this.status & (STATUS.autocommit | STATUS.inTransaction)) !== 0
+    )
+      return;
+    const at = masked(piece.sql, this.hasEscapes).search(/savepoint/i);
+    const rollback = `${piece.sql.slice(0, at)}ROLLBACK TO ${piece.sql.slice(at)}`;
+    this.earlySavepoints = [
+      ...this.earlySavepoints.filter((one) => one !== rollback).slice(0, MOST_NAMES),
+      rollback,
+    ];
+    this.#suspect('parsing');
+  }
+
+  /** @param isExplained whether the change is that of a setting which is in the log */
+  onReport(
+    { hasChanged, characteristics, hasTableLocks = this.hasTableLocks }: SessionReport,
+    isExplained: boolean,
+  ): void {
+    const pending = this.#pendingReport;
+    this.#pendingReport = undefined;
+    this.hasTableLocks = hasTableLocks;
+    if (characteristics !== undefined) {
+      this.nextTransaction = this.isInTransaction ? '' : characteristics;
+      this.#isInXa = characteristics.includes('XA START');
+    }
+    if (!hasChanged) return;
+    this.mayHaveObjects ||= !isExplained || pending !== undefined;
+    if (!isExplained && pending !== 'set-statement') this.#suspect('parsing');
+  }
+
+  /** Inside a transaction, the flag of an EOF packet may be about the transaction. */
+  #onFlag(): void {
+    if (!this.isInTransaction && this.#pendingReport !== 'set-statement') this.#suspect('parsing');
+    this.#onWithheldReport();
+  }
+
+  /** An error or an EOF packet has no report. The server keeps it for the next OK packet that has one. */
+  #onWithheldReport(): void {
+    this.#pendingReport ??= 'withheld';
+    if (this.nextTransaction !== '') this.#suspect('parsing');
   }
 
   onStatus(status: number): void {
     this.status = status & LASTING_STATUS;
-    if (this.isInTransaction) this.#endNextTransaction();
+    if (this.isInTransaction) this.nextTransaction = '';
+    else this.#isInXa = false;
   }
 
-  /**
-   * An error packet has no status, and drops the report of what the statement has changed.
-   * @returns whether the error may have begun or ended a transaction
-   */
+  /** @returns whether only the server knows if a transaction is open now, because an error packet has no status */
   onError(statement: Statement | undefined): boolean {
-    this.#replaceResults(false, true);
-    this.#rowCount = -1;
+    this.results.onError();
     if (statement === undefined) return false;
-    this.doubt = {
-      ...this.doubt,
-      lacksReport: true,
-      hasCalled: this.doubt.hasCalled || statement.kind === 'call',
-    };
-    if (statement.kind === 'program' || statement.kind === 'unmovable')
-      this.pin('a program has failed in it, and may have left state');
-    this.#isNextTransactionUncertain ||= this.nextTransaction.length > 0;
+    this.namedStatements.onEnd(statement, false);
+    this.#onWithheldReport();
+    // Some of its assignments may have been made.
+    if (statement.kind === 'setting') this.#suspect('none');
     const mayBegin = (this.status & STATUS.autocommit) === 0 || !isDml(statement);
     // If the server is lost before it has said otherwise, the client must hear of a rollback.
     if (mayBegin) this.status |= STATUS.inTransaction;
     return this.isInTransaction;
   }
 
-  #replaceResults(hasRows: boolean, hasWarnings: boolean): void {
-    this.#mayHaveWarnings ||= hasWarnings;
-    // The values only say that these are the server's own again.
-    const { rowCount, foundRows, warnings } = this.results;
-    if (rowCount === undefined) this.results = { ...this.results, rowCount: 0 };
-    if (hasRows && foundRows === undefined) this.results = { ...this.results, foundRows: 0 };
-    if (hasWarnings && warnings !== 'none') this.results = { ...this.results, warnings: 'none' };
-  }
-
-  #onStatement({ kind, setting }: Statement, execution: Buffer | undefined): void {
-    // The list of warnings is in the character set that it was read with.
-    if (this.results.warnings instanceof Buffer && /names|char/i.test(setting?.sql ?? ''))
-      this.results = { ...this.results, warnings: undefined };
-    if (setting === undefined) this.#onWork(kind);
-    else if (kind === 'setting') this.journal.record(setting, execution);
-    else this.nextTransaction = [...this.nextTransaction.filter(({ sql }) => sql !== setting.sql), setting];
-  }
-
-  #onWork(kind: StatementKind): void {
-    if (kind === 'commit' || kind === 'rollback') this.#endNextTransaction();
-    else if (this.nextTransaction.length > 0) this.#isNextTransactionUncertain = true;
-    if (kind === 'lock-tables') this.#holdsTableLocks = true;
-    else if (kind === 'unlock-tables' || kind === 'begin') this.#holdsTableLocks = false;
-    else if (kind === 'xa-start' || kind === 'xa-end') this.#isInXa = kind === 'xa-start';
-    else if (kind === 'unmovable')
-      this.pin('it has a handler, a lock or a variable that the proxy cannot set up');
-  }
-
-  #endNextTransaction(): void {
-    if (this.nextTransaction.length > 0) this.nextTransaction = [];
-    this.#isNextTransactionUncertain = false;
-  }
-
-  /** Returns whether the server must be asked before a command may read these results. */
-  mustCheck({ rowCount, foundRows, insertId, warnings, sequences }: Reads): boolean {
-    const { results, knownSequences } = this;
-    const unknown = [
-      rowCount && results.rowCount,
-      foundRows && results.foundRows,
-      insertId && results.insertId,
-    ];
-    const hasPlaceholder = warnings !== undefined && results.warnings !== 'none';
-    return (
-      unknown.includes(undefined) ||
-      hasPlaceholder ||
-      sequences.some((one) => knownSequences?.has(one) === false)
+  /** @param isComplete false inside a transaction, where only the settings can be read */
+  onSnapshot({ variables, userVariables, held }: Snapshot, isComplete: boolean): void {
+    this.settings = new SettingsLog(variables);
+    this.userVariables = userVariables;
+    const trackers = ['session_track_state_change', 'session_track_transaction_info'];
+    this.named = new Set(
+      variables.own.keys().filter((name) => this.named.has(name) || !trackers.includes(name)),
     );
+    if (!isComplete) return void (this.knowledge = this.knowledge === 'none' ? 'parsing' : this.knowledge);
+    this.knowledge = 'exact';
+    this.held = held;
+    this.hasRun = false;
+    if (held === undefined) this.mayHaveObjects = this.mayHaveHandlers = false;
   }
 
-  /** Records results that were read from the server, and are about to be set up again. */
-  noteResults(results: LastResults): void {
-    this.results = restorable(results);
-    this.#rowCount = this.results.rowCount;
-    [this.#hasRun, this.#mayHaveInserted, this.#mayHaveWarnings] = [false, false, false];
+  get hasUsedServer(): boolean {
+    return this.#hasUsedServer;
   }
 
-  /** The session has left a server that found no user variables or named locks. */
-  onLeft(results: LastResults): void {
-    this.noteResults(results);
-    [this.#isSuspect, this.#hasUsedServer] = [false, false];
-    this.knownSequences = new Set();
+  /** The session has left its server after a snapshot. */
+  onLeft(hasSequenceValues: boolean): void {
+    this.results.onLeft(hasSequenceValues);
+    this.#hasUsedServer = false;
   }
 
   /** Decides what becomes of the session after its connection to the server has ended without notice. */
@@ -253,13 +289,18 @@ export class SessionState {
     if (reason !== undefined) return { kind: 'close', reason };
     const isWithin = interrupted?.traits?.statements.some(isDml) === true;
     this.isRolledBack ||= this.isInTransaction || isWithin;
-    this.#forgetServer();
+    this.results.onCrash(this.#hasUsedServer);
+    this.#hasUsedServer = false;
+    this.#pendingReport = undefined;
     return { kind: this.isRolledBack ? 'roll-back' : 'resend' };
   }
 
   #whyIncomplete(): string | undefined {
-    const suspicion = this.#isSuspect ? 'it may have user variables or named locks' : undefined;
-    return this.#heldWork() ?? this.unmovable ?? suspicion;
+    if (this.hasTableLocks) return 'it holds table locks';
+    if (this.#isInXa) return 'it is in an XA transaction';
+    if (this.unfinished.size > 0) return 'it has an open cursor or long data';
+    const unknown = this.knowledge === 'exact' ? undefined : 'its state has changed since it was last read';
+    return this.held ?? unknown ?? this.lostStatement;
   }
 
   #whyUnknown(interrupted: Interrupted | undefined): string | undefined {
@@ -273,24 +314,9 @@ export class SessionState {
     return isHarmless ? undefined : 'a statement that may have written got no response';
   }
 
-  #forgetServer(): void {
-    const { foundRows, insertId, warnings } = this.results;
-    if (this.#hasUsedServer) this.doubt = { ...this.doubt, hasCrashed: true };
-    this.onLeft({
-      rowCount: this.#rowCount,
-      foundRows: this.#hasRun ? undefined : foundRows,
-      insertId: this.#mayHaveInserted ? undefined : insertId,
-      warnings: this.#mayHaveWarnings || (this.#hasRun && warnings !== 'none') ? undefined : warnings,
-    });
-  }
-
   /** The client has been told that its transaction is gone, or has given it up itself. */
   endRollback(): void {
     this.isRolledBack = false;
     this.status &= ~(STATUS.inTransaction | STATUS.inReadOnlyTransaction);
   }
-}
-
-function mayInsert({ kind }: Statement): boolean {
-  return kind === 'insert' || kind === 'call' || kind === 'program';
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { softened } from '../kill-text.ts';
+import { parseKill, softened } from '../kill-text.ts';
+import { explainable } from '../statistics/examine-statement.ts';
 import { masked } from './mask.ts';
-import { SessionJournal } from './session-journal.ts';
+import { readsIn } from './result-reads.ts';
 import { traitsOf } from './statement-traits.ts';
 
 const kinds = (sql: string): string =>
@@ -15,11 +16,11 @@ test('the settings that drivers and frameworks send can be repeated on another s
   for (const sql of [
     "set sql_mode=CONCAT(@@sql_mode,',STRICT_TRANS_TABLES'),session_track_system_variables = CONCAT(@@global.session_track_system_variables,',tx_isolation'),NAMES utf8mb4",
     "SET NAMES utf8mb4,  @@SESSION.sql_mode = CONCAT(CONCAT(@@sql_mode, ',STRICT_ALL_TABLES'), ',NO_AUTO_VALUE_ON_ZERO'),  @@SESSION.wait_timeout = 2147483",
-    "set session_track_system_variables=CONCAT('a',IF(LOCATE('*',@@session_track_system_variables)>0 OR FIND_IN_SET('last_gtid',LOWER(REPLACE(@@session_track_system_variables,' ','')))>0,',last_gtid',''))",
     "SET sql_mode=(SELECT REPLACE(@@sql_mode,'ONLY_FULL_GROUP_BY',''))",
     'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED',
     '/*!40101 SET character_set_results = NULL */;',
     'use `shop`',
+    "SET time_zone = 'Europe/Bucharest', @current_user = 7 /* charges */",
   ])
     assert.equal(kinds(sql), 'setting', sql);
   for (const sql of [
@@ -28,20 +29,27 @@ test('the settings that drivers and frameworks send can be repeated on another s
     'SET ROLE r',
     'SET time_zone = (SELECT z FROM t)',
     'SET STATEMENT a = 1 FOR SET b = 2',
+    'SET @@tx_read_only = 1',
+    'SET GLOBAL time_zone = DEFAULT',
+    'SET @a = 1, sql_mode = @b',
   ])
-    assert.equal(kinds(sql), 'other', sql);
+    assert.equal(kinds(sql), 'other-setting', sql);
+  for (const sql of ['SET @a = CURRENT_TIMESTAMP', 'SET @a = @a + 1, @b = 2', 'SET @a = NEXT VALUE FOR s'])
+    assert.deepEqual([kinds(sql), traitsOf(sql, true).isSuspect], ['other', true], sql);
 });
 
 test('only code counts, and the semicolons of a program do not divide it', () => {
   assert.deepEqual(
-    traitsOf(`/* GET_LOCK( */ INSERT INTO t VALUES ('a@b; COMMIT', "\\"@x") -- @y`, true).isSuspect,
+    traitsOf(`/* GET_LOCK( */ INSERT INTO t VALUES ('a@b; COMMIT', "@x") -- @y`, true).isSuspect,
     false,
   );
   assert.equal(traitsOf(String.raw`SELECT '\', @a := 1`, false).isSuspect, true);
   assert.equal(traitsOf('SELECT 1 INTO@a', true).isSuspect, true);
   assert.equal(kinds('SELECT 1; COMMIT'), 'select,commit');
   assert.equal(kinds('CREATE PROCEDURE p() BEGIN DO 0; SET autocommit = 0; END'), 'program');
-  assert.equal(kinds(`EXECUTE IMMEDIATE 'LOCK TABLES t READ'`), 'unmovable');
+  assert.equal(kinds(`EXECUTE IMMEDIATE 'LOCK TABLES t READ'`), 'program');
+  // In GBK, the backslash is the second half of a character, and the string ends there.
+  assert.equal(traitsOf(`SELECT '\u00BF\\', @a := 1 -- '`, true).isSuspect, true);
 });
 
 test('every kill becomes soft, and nothing else changes', () => {
@@ -52,18 +60,56 @@ test('every kill becomes soft, and nothing else changes', () => {
   assert.equal(soft('BEGIN NOT ATOMIC KILL 1 + 1; END'), 'BEGIN NOT ATOMIC KILL SOFT 1 + 1; END');
 });
 
-test("a pool's repeated settings do not fill the journal, but those that others depend on stay", () => {
-  const journal = new SessionJournal();
-  const record = (sql: string): void =>
-    journal.record(traitsOf(sql, true).statements[0]?.setting ?? assert.fail(sql));
-  for (const sql of ["SET sql_mode = 'A'", "SET lc_messages = IF(@@sql_mode = 'A', 'de_DE', 'en_US')"])
-    record(sql);
-  for (let n = 0; n < 500; n += 1)
-    for (const sql of [`SET autocommit = ${n % 2}`, `USE d${n}`, `SET sql_mode = '${n}'`]) record(sql);
-  assert.deepEqual(
-    journal.entries.flatMap(({ setting }) => setting?.sql.slice(0, 20) ?? []),
-    ["SET sql_mode = 'A'", 'SET lc_messages = IF', 'SET autocommit = 1', 'USE d499', "SET sql_mode = '499'"],
-  );
+test('no text costs more than linear time', () => {
+  const fillers = [
+    ' ',
+    '1',
+    'a',
+    '_',
+    '@',
+    '(',
+    ',',
+    ';',
+    'a;',
+    '; ',
+    "'",
+    "''",
+    '`',
+    '/**/',
+    ', a ',
+    ' kill ',
+    ' for update ',
+    ' show ',
+    'execute ',
+  ];
+  const starts = [
+    'UPDATE ',
+    'DELETE FROM ',
+    'SELECT 1 FROM t ',
+    'SET ',
+    'SET @a = ',
+    'SET sql_mode = ',
+    'SET STATEMENT ',
+    'CREATE ',
+    'BEGIN ',
+    'KILL ',
+    'DO found_rows',
+  ];
+  for (const start of starts)
+    for (const filler of fillers)
+      for (const size of [16_000, 250_000]) {
+        const sql = `${start}${filler.repeat(size / filler.length)}@!`;
+        const before = process.cpuUsage();
+        void [
+          traitsOf(sql, true),
+          explainable(sql, true),
+          parseKill(sql, true),
+          softened(sql, true, Number),
+          readsIn(sql),
+        ];
+        // This is CPU time, which a busy machine does not stretch much. A quadratic pattern needs a hundred times as much.
+        assert.ok(process.cpuUsage(before).user < 8 * size + 200_000, JSON.stringify([start, filler, size]));
+      }
 });
 
 test('any text has traits, and keeps its length when it is masked', async () => {

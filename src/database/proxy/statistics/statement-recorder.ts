@@ -8,7 +8,7 @@ import {
   type StatementReport,
 } from '../../activity/query-figures.ts';
 import { READ_LENGTH, statementShape } from '../../activity/statement-shape.ts';
-import type { ClientCommand } from '../command-flight.ts';
+import type { ClientCommand } from '../read-command.ts';
 import { HEADER, STATUS } from '../protocol/packets.ts';
 import type { SessionView } from '../session-host.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Runs the SQL proxy on a machine. It outlives the controller and upgrades, because its end would close every connection, so a new
- * version of it starts with the next `up` after a `down`.
+ * version of it starts with the next `up` after a `down`, unless `GENERATION` has changed.
  */
 import { join, relative } from 'node:path';
 import { shortDigest } from '../../../base/digest.ts';
@@ -36,6 +36,8 @@ const START_TIMEOUT = 30_000;
 const DRAIN_TIMEOUT = 10_000;
 const STOP_TIMEOUT = 5_000;
 const POLL = 10;
+/** Raise this when a running proxy has a fault that is worse than closing its connections once. An upgrade then replaces it. */
+const GENERATION = '2-';
 
 export class MachineSqlProxy {
   readonly #deps: SupervisorDependencies;
@@ -74,6 +76,8 @@ export class MachineSqlProxy {
 
   async #apply(resolved: ResolvedSqlProxy): Promise<void> {
     const { table, state } = this.#deps;
+    const revision = table.get(SQL_PROXY)?.template;
+    if (revision?.startsWith(GENERATION) === false) await this.whileDrained(() => this.stop(this.#signal));
     if (!table.isRunning(SQL_PROXY)) await this.#start(resolved);
     const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(START_TIMEOUT)]);
     const control = sqlProxyControl(state, limit);
@@ -138,5 +142,5 @@ export class MachineSqlProxy {
 }
 
 function revisionOf({ target }: ResolvedSqlProxy): string {
-  return shortDigest(JSON.stringify(target));
+  return GENERATION + shortDigest(JSON.stringify(target));
 }

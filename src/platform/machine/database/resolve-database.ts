@@ -189,7 +189,6 @@ async function severalServers(
       primaryPort,
       sqlProxy: await sqlProxyOf({ app, ...kept }, own, {
         agentPorts: members.map(({ agentPort }) => agentPort),
-        former: { writes: writePort, reads: readPort, primary: primaryPort },
       }),
     },
     urls: serviceUrls(app, accounts, writePort, migratorPort),

@@ -14,10 +14,7 @@ export interface ProxyTarget {
   /** `database.primaryWait`, in ms. */
   readonly primaryWait: number;
   readonly queryStatistics?: false;
-  readonly servers:
-    | { readonly port: number }
-    /** `former` are the ports of the HAProxy in front of these agents' servers. */
-    | { readonly agentPorts: readonly number[]; readonly former: ProxyPorts };
+  readonly servers: { readonly port: number } | { readonly agentPorts: readonly number[] };
 }
 
 /** The process gets this as JSON in `START_VARIABLE`. It has no secrets. */
