@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
 import { fetchDrivers } from '../database/drivers/drivers.ts';
+import { clientTestProgram } from '../database/proxy/client-test-program.ts';
 import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../example/downloads.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
@@ -37,6 +38,7 @@ export async function prepare(
     calls('secondMariadb') && secondMariadb(),
     (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
+    calls('clientTestProgram') && clientTestProgram(),
     isSoak && calls('allDrivers') && fetchDrivers(),
     fetchPrometheus(files),
     fetchPrograms(programs),
