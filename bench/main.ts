@@ -39,7 +39,7 @@ import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
-import { queryStatistics, sqlProxy } from './sql-proxy.ts';
+import { queryStatistics, sqlProxy, sqlProxyBeside } from './sql-proxy.ts';
 import { tables } from './tables.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
@@ -58,6 +58,7 @@ const benches: Readonly<Record<string, Bench>> = {
   routing,
   session,
   'sql-proxy': sqlProxy,
+  'sql-proxy-beside': sqlProxyBeside,
   'query-statistics': queryStatistics,
   handoff,
   size,

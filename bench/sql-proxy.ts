@@ -5,9 +5,11 @@
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createConnection } from 'mysql2/promise';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createConnection, type Connection } from 'mysql2/promise';
 import { AppFolder } from '../test/support/app-folder.ts';
 import { untilRedundant } from '../test/support/database-sql.ts';
+import { checkOut } from '../test/support/released.ts';
 import { services } from '../test/support/services.ts';
 import type { Bench } from './bench.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';
@@ -18,6 +20,7 @@ import { sysbench } from './sysbench.ts';
 const TURNS = Number(process.env['PROXY_TURNS'] ?? 5);
 const SECONDS = Number(process.env['PROXY_SECONDS'] ?? 3);
 const TOPOLOGIES = process.env['PROXY_TOPOLOGIES']?.split(',') ?? ['replication', 'single'];
+const ONLY = new RegExp(process.env['PROXY_WORKLOADS'] ?? '');
 const TABLE = '--table-size=50000';
 const CONNECTIONS = 100;
 const MOST_MEGABYTES = 50;
@@ -94,6 +97,101 @@ export const queryStatistics: Bench = {
     }));
   },
 };
+
+/** The release whose proxy is the baseline. */
+const EARLIER = '9b2e9b6c';
+const POOL = { connections: 1_000, interval: 500 } as const;
+
+/** Both versions run from their sources, and take turns with a replicated database each. */
+export const sqlProxyBeside: Bench = {
+  title: `the SQL proxy beside that of ${EARLIER}`,
+  async run(progress) {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-sql-proxy-'));
+    for (const [name, text] of Object.entries(SCRIPTS)) await writeFile(join(folder.path, name), text);
+    await using earlier = await checkOut(EARLIER);
+    if (earlier === undefined) throw new Error(`this clone lacks ${EARLIER}`);
+    // With the default `back_log`, the earlier proxy leaves some of a thousand connections waiting until they time out.
+    const file = fileOf(
+      'replication, failoverTimeout: 20s, settings: { max_connections: 2000, back_log: 2000 }',
+    );
+    await using peer = await AppFolder.create(file, { program: earlier.program });
+    await using own = await AppFolder.create(file, {
+      program: join(import.meta.dirname, '../bin/holdfast.js'),
+    });
+    const sides = [await prepared(peer), await prepared(own)];
+    const compare = async (
+      name: string,
+      unit: 'µs' | 'ms',
+      most: number,
+      time: (side: Side) => Promise<number>,
+    ): Promise<Measurement> => {
+      const times: number[][] = [[], []];
+      for (let turn = 0; turn < TURNS; turn += 1)
+        for (const index of turn % 2 === 0 ? [0, 1] : [1, 0])
+          times[index]?.push(await time(sides[index] as Side));
+      const [before = [], now = []] = times;
+      progress(`${name}: ${format(median(now) / median(before))} of the time`);
+      const about = `${spread(now)}; ${EARLIER} ${spread(before)}`;
+      return {
+        name: `sql-proxy-beside.${name}`,
+        value: median(now),
+        unit,
+        peer: median(before),
+        goal: most * median(before),
+        about,
+      };
+    };
+    const measurements: Measurement[] = [];
+    for (const { name, args } of workloadsIn(folder.path).filter((one) => ONLY.test(one.name)))
+      measurements.push(
+        await compare(name, 'µs', 1, async ({ url }) =>
+          microsecondsOf(await sysbench(url, [...args, `--time=${SECONDS}`, 'run'])),
+        ),
+      );
+    return [...measurements, await compare('switchover', 'ms', 1.5, switchoverPause)];
+  },
+};
+
+interface Side {
+  readonly app: AppFolder;
+  readonly url: string;
+}
+
+async function prepared(app: AppFolder): Promise<Side> {
+  await app.must('up', '--detach');
+  await untilRedundant(app);
+  const url = async (...args: string[]): Promise<string> => (await app.must(...args)).stdout.trim();
+  await sysbench(await url('database', 'url', '--login', 'migrator'), ['oltp_read_write', TABLE, 'prepare']);
+  return { app, url: await url('run', 'web', '--', 'printenv', 'DATABASE_URL') };
+}
+
+/** Returns the longest wait of a statement, in ms. Each connection has a setting and a prepared statement, and is in use. */
+async function switchoverPause({ app, url }: Side): Promise<number> {
+  await untilRedundant(app);
+  const pool: Connection[] = [];
+  while (pool.length < POOL.connections) {
+    const connection = await createConnection(url);
+    await connection.query(`SET NAMES utf8mb4, time_zone = '+01:00'`);
+    pool.push(connection);
+  }
+  let [longest, isOver] = [0, false];
+  const clients = pool.map(async (connection, index) => {
+    await delay((index / pool.length) * POOL.interval);
+    for (let isLast = false; !isLast; await delay(POOL.interval)) {
+      const start = performance.now();
+      isLast = isOver;
+      await connection.execute('SELECT c FROM sbtest1 WHERE id = ?', [index + 1]);
+      longest = Math.max(longest, performance.now() - start);
+    }
+    await connection.end();
+  });
+  await delay(4 * POOL.interval);
+  longest = 0;
+  await app.must('database', 'switchover');
+  isOver = true;
+  await Promise.all(clients);
+  return longest;
+}
 
 function fileOf(database: string): string {
   return `name: shop
