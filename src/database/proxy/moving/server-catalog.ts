@@ -47,9 +47,11 @@ class Shared<T> {
   }
 }
 
+/** Galera overwrites each session's `auto_increment_increment` and `auto_increment_offset` with those of its server. */
 const NAMES = `SELECT CAST(LOWER(VARIABLE_NAME) AS BINARY), CAST(VARIABLE_SCOPE AS BINARY),
   CAST(GLOBAL_VALUE_ORIGIN AS BINARY) FROM information_schema.SYSTEM_VARIABLES
-  WHERE VARIABLE_SCOPE <> _latin1'GLOBAL' AND READ_ONLY = _latin1'NO' AND VARIABLE_NAME NOT RLIKE _latin1'${NOT_OF_SESSIONS}' ORDER BY 1`;
+  WHERE VARIABLE_SCOPE <> _latin1'GLOBAL' AND READ_ONLY = _latin1'NO' AND VARIABLE_NAME NOT RLIKE _latin1'${NOT_OF_SESSIONS}'
+    AND NOT (@@global.wsrep_on AND @@global.wsrep_auto_increment_control AND VARIABLE_NAME RLIKE _latin1'^auto_increment_') ORDER BY 1`;
 const COLLATIONS = `SELECT CAST(CONVERT(ID USING ascii) AS BINARY), CAST(CONCAT(CHARACTER_SET_NAME, _latin1' COLLATE ', COLLATION_NAME) AS BINARY)
   FROM information_schema.COLLATIONS WHERE CHARACTER_SET_NAME NOT RLIKE _latin1'^(binary|ucs2|utf16|utf32)'`;
 /** The defaults of what has no global value. Any other such variable is a switch that is off. */
