@@ -7,6 +7,8 @@ const OWN_VARIABLES =
   'timestamp|pseudo_thread_id|rand_seed|gtid|identity|last_insert_id|(warning|^error)_count|session_track_(state|transaction)';
 /** Each session has its own. In UTF-16, a zero byte precedes each character. */
 const GTID_DOMAIN = /(?:(?:<0>)?\d){6}(?=(?:<0>)?-(?:<0>)?1(?:<0>)?-)/g;
+/** A syntax error quotes the command's later statements too, of which the proxy may have wrapped a schema change. */
+const QUOTED_REST = /(?<=error 1064 [^']*'[^;]*);.*/s;
 const hex = (text: string): string => `_latin1 x'${Buffer.from(text).toString('hex')}'`;
 const plainly = (sql: string): Step => ({ query: `SET STATEMENT sql_big_selects = 1 FOR ${sql} LIMIT 999` });
 
@@ -64,7 +66,7 @@ export class StepRunner {
 
   /** @throws Closed */
   async run(step: Exclude<Step, { event: string }>): Promise<string> {
-    return (await this.#run(step)).replaceAll(GTID_DOMAIN, 'DOMAIN');
+    return (await this.#run(step)).replaceAll(GTID_DOMAIN, 'DOMAIN').replace(QUOTED_REST, '');
   }
 
   async #run(step: Exclude<Step, { event: string }>): Promise<string> {

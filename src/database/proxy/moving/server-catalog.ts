@@ -47,7 +47,7 @@ class Shared<T> {
   }
 }
 
-/** Galera overwrites each session's `auto_increment_increment` and `auto_increment_offset` with those of its server. */
+/** With several writers, Galera overwrites each session's `auto_increment_increment` and `auto_increment_offset` with those of its server. */
 const NAMES = `SELECT CAST(LOWER(VARIABLE_NAME) AS BINARY), CAST(VARIABLE_SCOPE AS BINARY),
   CAST(GLOBAL_VALUE_ORIGIN AS BINARY) FROM information_schema.SYSTEM_VARIABLES
   WHERE VARIABLE_SCOPE <> _latin1'GLOBAL' AND READ_ONLY = _latin1'NO' AND VARIABLE_NAME NOT RLIKE _latin1'${NOT_OF_SESSIONS}'
@@ -78,7 +78,12 @@ export const defaults = new Shared(async (server): Promise<Defaults> => {
   const global = rows.flatMap(([name, scope]) => (scope === 'SESSION' ? (name ?? []) : []));
   const values = parseValues(global, await server.firstRow(readSql(global, 'global.')));
   const [kind] = await server.row(
-    valuesSql(['@@version', '@@global.enforce_storage_engine', '@@global.wsrep_on']),
+    valuesSql([
+      '@@version',
+      '@@global.enforce_storage_engine',
+      '@@global.wsrep_on',
+      '@@global.wsrep_auto_increment_control',
+    ]),
   );
   for (const name of ['schema', 'role', ...rows.map(([name]) => name ?? '')])
     if (!values.has(name)) values.set(name, SESSION_ONLY[name] ?? "_latin1'OFF'");
