@@ -108,6 +108,12 @@ test('after a crash in a transaction, the status shows it until a statement gets
   assert.equal(await rows(), 0);
 });
 
+test('a read-only transaction that a crash has ended stays read-only until the client is told', async () => {
+  await client.query('START TRANSACTION READ ONLY');
+  await proxied.crash();
+  assert.match(describe(await client.run(bytes([0x16], 'INSERT INTO t VALUES (?)'))), /^error 1792/);
+});
+
 test('a statement in flight gets error 1213 in a transaction, and closes the connection if it may have committed', async () => {
   const interrupted = async (setup: string, sql: string): Promise<string> => {
     const own = await proxied.open();

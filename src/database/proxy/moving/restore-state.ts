@@ -1,5 +1,5 @@
 /** Sets a session up on a server, and reads it back to compare. */
-import { ServerError } from '../protocol/packets.ts';
+import { ServerError, STATUS } from '../protocol/packets.ts';
 import { CannotContinue } from '../proxy-errors.ts';
 import type { ServerConnection } from '../server-connection.ts';
 import { NamedStatements } from '../state/named-statements.ts';
@@ -71,7 +71,7 @@ async function setUp(placement: Placement, next: Defaults): Promise<void> {
     ...steps,
     ...replay(server, settings, byLog.get(settings) ?? [], settings.changes.length),
     // Until the client is told of the rollback, the status must show the transaction that it believes in.
-    state.isRolledBack && server.query('START TRANSACTION'),
+    state.isRolledBack && server.query(`START TRANSACTION${accessOf(state.status)}`),
     state.results.rowCount !== -1 && requestStatus(placement),
     restoreResults(placement),
   ]);
@@ -93,6 +93,10 @@ function prepareEarlier(
           ...replay(server, log, statements),
         ],
   );
+}
+
+function accessOf(status: number): string {
+  return (status & STATUS.inReadOnlyTransaction) === 0 ? '' : ' READ ONLY';
 }
 
 function valuesOf(variables: Variables | undefined, next: Defaults): Literals {
