@@ -2,7 +2,7 @@
  * Compares single-row INSERTs through `DATABASE_URL` with those to stock MariaDB. Only one setup runs at a time, so that idle agents take no
  * CPU from the baseline.
  */
-import type { SeveralServers } from '../src/app/several-servers.ts';
+import type { SeveralServers } from '../src/database/several-servers.ts';
 import { pollUntil } from '../src/base/poll.ts';
 import type { Bench } from './bench.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';

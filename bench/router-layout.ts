@@ -1,5 +1,5 @@
 /** The proxy configurations that the router benchmark compares. Pure. */
-import type { Route } from '../src/app/model.ts';
+import type { Route } from '../src/routing/options.ts';
 import type { RouterSockets, RouterSpec } from '../src/routing/router/config/router-spec.ts';
 
 export const HOST = '127.0.0.1';

@@ -1,6 +1,6 @@
 /** Starts three database servers: Holdfast's, or stock MariaDB's, which flush every commit and have no agents or proxy. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../src/app/several-servers.ts';
+import type { SeveralServers } from '../src/database/several-servers.ts';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { startGalera } from '../test/migration/galera.ts';
 import { AppFolder } from '../test/support/app-folder.ts';

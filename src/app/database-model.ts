@@ -1,6 +1,7 @@
 /** The model of `database`. Durations are in ms and sizes in bytes. */
-import type { DatabaseSettings } from './database-settings.ts';
+import type { DatabaseSettings } from '../database/settings/setting-notation.ts';
 import type { Placement, Resources, ValueSource } from './service-model.ts';
+import type { DeclaredAccount } from '../database/options.ts';
 
 export type Database = ManagedDatabase | ExternalDatabase;
 
@@ -55,14 +56,6 @@ export interface ManagedDatabase {
   /** The App's placement without its service account, with the database's own keys merged into it. */
   readonly placement?: Placement;
   readonly resources?: Resources;
-}
-
-/** An entry of `database.accounts`. */
-export interface DeclaredAccount {
-  readonly name: string;
-  readonly access: 'read' | 'write';
-  /** How long one statement may run, in ms. */
-  readonly timeLimit: number;
 }
 
 /** A server that the user manages. */

@@ -2,8 +2,10 @@
  * The parsed application, with defaults filled in and units resolved. Durations are in ms and sizes in bytes. It
  * contains no secrets, except any that the user wrote as a literal `value`.
  */
+import type { BackupPolicy, NamedVolume, StoreSettings } from '../backup/options.ts';
+import type { Route } from '../routing/options.ts';
 import type { Database } from './database-model.ts';
-import type { Route, Router } from './router-model.ts';
+import type { Router } from './router-model.ts';
 import type { Placement, Service, ValueSource } from './service-model.ts';
 
 export type * from './database-model.ts';
@@ -37,30 +39,9 @@ export interface SmokeRequest {
   readonly status: number;
 }
 
-export interface Backup {
+export interface Backup extends StoreSettings, BackupPolicy {
   /** A folder, relative to that of `holdfast.yaml`, or the URL of a path in a bucket. */
   readonly to: string;
-  readonly endpoint?: string | undefined;
-  readonly region?: string | undefined;
-  readonly proxy?: string | undefined;
-  /** A private certificate authority, in PEM. */
-  readonly ca?: string | undefined;
-  /** The time between two entries of the archive while the application writes, in ms. */
-  readonly interval?: number | undefined;
-  /** The secret with the store's credentials. */
-  readonly secret?: string | undefined;
-  /** The retention period, in ms. */
-  readonly keep: number;
-  /** The cron schedules of base backups, of snapshots of volumes and of verifications, in UTC. */
-  readonly schedule: string;
-  readonly snapshots?: string | undefined;
-  readonly verify?: string | undefined;
-  /** The age recipients. */
-  readonly encrypt: readonly string[];
-  /** False leaves the user's own secrets out of the archive. */
-  readonly userSecrets?: boolean | undefined;
-  /** It is one of several sites. `delay` is in ms. */
-  readonly site?: { readonly url?: string | undefined; readonly delay?: number | undefined } | undefined;
   /** The size of a folder's volume, in bytes. */
   readonly storage?: number | undefined;
   readonly storageClass?: string | undefined;
@@ -70,13 +51,11 @@ export interface Backup {
 }
 
 /** A folder that outlives instances, releases and the App. */
-export interface Volume {
-  readonly name: string;
+export interface Volume extends NamedVolume {
   /** The services that mount it. A volume for each instance belongs to one service. */
   readonly services: readonly string[];
   /** The size on Kubernetes, in bytes. */
   readonly size: number;
-  readonly perInstance: boolean;
   /** Unset means the cluster's default class. */
   readonly storageClass?: string;
   /** Whether backups include it. */

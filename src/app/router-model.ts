@@ -1,32 +1,6 @@
-/** The model of `routes` and `router`. `model.ts` exports it with the rest of the application. */
+/** The model of `router`. `model.ts` exports it with the rest of the application. */
 import type { Resources } from './service-model.ts';
-
-/** Selects the requests for `path` and for everything below it. */
-export interface RequestMatch {
-  /** A host name, in which `*` stands for one label. Unset matches every host. */
-  readonly host?: string | undefined;
-  readonly path: string;
-}
-
-export interface Route extends RequestMatch {
-  readonly service: string;
-  /** Set if the service gets the path without the route's prefix. */
-  readonly stripPrefix?: true | undefined;
-}
-
-export interface Redirect extends RequestMatch {
-  /** A URL or a path, to which the rest of the request's path and its query are appended. */
-  readonly to: string;
-  readonly status: number;
-}
-
-export interface RateLimit extends RequestMatch {
-  /** How many requests one client may send in `per` ms. */
-  readonly requests: number;
-  readonly per: number;
-  /** The addresses and networks of the clients that are exempt. */
-  readonly except?: readonly string[] | undefined;
-}
+import type { Acme, RateLimit, Redirect } from '../routing/options.ts';
 
 export interface Ingress {
   /** A host name besides those of the routes and redirects. */
@@ -52,15 +26,6 @@ export interface Gateway {
   readonly host?: string | undefined;
   /** The limit of a whole response, in ms, where 0 is none. */
   readonly timeout?: number | undefined;
-}
-
-/** Certificates that a machine orders and renews by itself. */
-export interface Acme {
-  /** The URL of the certificate authority's directory. */
-  readonly directory: string;
-  readonly email?: string;
-  /** Each of these gets its own certificate. */
-  readonly hosts: readonly string[];
 }
 
 /** TLS termination at the router. It has `secret`, `acme` or both. */

@@ -1,5 +1,7 @@
 /** The model of a service. `model.ts` exports it with the rest of the application. */
 import type { PlacementInFile } from './schema/placement-schema.ts';
+import type { SessionOptions } from '../protocol/options.ts';
+import type { TableKind } from '../routing/options.ts';
 
 /** Where the value of one environment variable comes from. */
 export type ValueSource =
@@ -34,23 +36,8 @@ export interface Health {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** The part of a request that identifies its user. */
-export type UserKey =
-  | { readonly kind: 'header'; readonly name: string }
-  /** With `assign`, the router sets the cookie if it is missing. */
-  | { readonly kind: 'cookie'; readonly name: string; readonly assign: boolean }
-  | { readonly kind: 'query'; readonly name: string }
-  /** A path segment, counted from 1. */
-  | { readonly kind: 'path'; readonly segment: number };
-
-/** The algorithm that assigns slots to instances. */
-export type TableKind = 'steady' | 'maglev' | 'ring' | 'rendezvous';
-
-export interface Stateful {
-  readonly key: UserKey;
+export interface Stateful extends SessionOptions {
   readonly table: TableKind;
-  /** The lifetime of an unused session, in ms. */
-  readonly idle: number;
   /** How long a draining instance may keep its users, in ms. */
   readonly drain: number;
   /** How long a new instance takes to reach its full share of slots, in ms. 0 disables warm-up. */

@@ -3,15 +3,14 @@ import { defined } from '../base/defined.ts';
 import type {
   App,
   Migrations,
-  RequestMatch,
-  Route,
   Router,
   RouterTls,
   ScheduledJob,
   SecretSource,
   SmokeRequest,
 } from './model.ts';
-import { byPrecedence, hostsOf, isWildcard, parseMatch } from './request-match.ts';
+import type { RequestMatch, Route } from '../routing/options.ts';
+import { byPrecedence, hostsOf, isWildcard, parseMatch } from '../routing/request-match.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toDatabase } from './to-database.ts';
 import { toPlacement, toResources } from './to-placement.ts';

@@ -6,11 +6,11 @@ import type {
   FileSource,
   Health,
   Service,
-  UserKey,
   ValueSource,
   VariableSet,
   Volume,
 } from './model.ts';
+import type { UserKey } from '../protocol/options.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import type { KeyInFile } from './schema/service-schema.ts';
 import type { EnvSource } from './schema/value-source.ts';

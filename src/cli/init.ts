@@ -10,7 +10,7 @@ import { inspectFolder } from '../app/init/inspect-folder.ts';
 import { appJsonSchema } from '../app/schema/json-schema.ts';
 import { APP_FILE_NAME } from '../app/locate.ts';
 import { parseApp } from '../app/parse.ts';
-import { neededSecrets } from '../backup/needed-secrets.ts';
+import { neededSecrets } from '../app/needed-secrets.ts';
 import { errorCode, OperationError, UserError } from '../base/errors.ts';
 import { readIfThere } from '../base/files.ts';
 import { listed } from '../base/format.ts';

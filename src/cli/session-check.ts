@@ -1,6 +1,6 @@
 /** `holdfast session check` tests an instance, written in any language, against the handoff protocol. */
 import { readFile } from 'node:fs/promises';
-import type { UserKey } from '../app/model.ts';
+import type { UserKey } from '../protocol/options.ts';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import { parseKeySource } from '../protocol/request-key.ts';

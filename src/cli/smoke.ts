@@ -1,7 +1,8 @@
 /** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
 import { loadApp } from '../app/load.ts';
 import type { SmokeRequest } from '../app/model.ts';
-import { isWildcard, publicHosts } from '../app/request-match.ts';
+import { isWildcard } from '../routing/request-match.ts';
+import { publicHosts } from '../app/public-hosts.ts';
 import { smoke as smokeSchema } from '../app/schema/smoke-schema.ts';
 import { defined } from '../base/defined.ts';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';

@@ -1,6 +1,6 @@
 /** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
 import { isDeepStrictEqual } from 'node:util';
-import { isBucket } from '../app/backup-location.ts';
+import { isBucket } from '../backup/store/location.ts';
 import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import type { Environment } from '../base/environment.ts';

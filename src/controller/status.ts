@@ -1,7 +1,7 @@
 /** Computes an application's status from the desired state, an observation and the plan. Pure. */
 import type { App, Service } from '../app/model.ts';
 import { restoreAdvice } from '../backup/messages.ts';
-import { volumesWithoutBackup } from '../backup/unprotected-volumes.ts';
+import { volumesWithoutBackup } from '../app/unprotected-volumes.ts';
 import { defined } from '../base/defined.ts';
 import { hostAndPort } from '../base/host-and-port.ts';
 import { isDataLost } from '../database/recovery/lost-data.ts';

@@ -1,6 +1,6 @@
 /** Reads and changes an application for the page, through the same `AppClient` as the commands. */
 import type { App } from '../app/model.ts';
-import { hasSeveralServers } from '../app/several-servers.ts';
+import { hasSeveralServers } from '../database/several-servers.ts';
 import { withTargetFlags } from '../base/advice.ts';
 import { messageOf, UserError } from '../base/errors.ts';
 import { shellWord } from '../base/shell-command.ts';

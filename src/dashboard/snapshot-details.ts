@@ -29,7 +29,7 @@ export function detailsOf(
     routes: routes.map(({ host = '', path, service }) => ({ match: `${host}${path}`, service })),
     drains: Object.fromEntries(stateful.map(({ name, own }) => [name, own.drain])),
     keySources: Object.fromEntries(
-      stateful.map((one) => [one.name, routedKey(one.app, one.name, '').keySource]),
+      stateful.map((one) => [one.name, routedKey(one.app.services, one.name, '').keySource]),
     ),
     stepEnds: Object.fromEntries(steps),
     restore: times && { from: timeText(times[0]), until: timeText(times[1]) },

@@ -1,37 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { appFromData } from '../app/parse.ts';
-import { publishedSettings, serverLimits, type ServerLimits } from './account-limits.ts';
+import { serverLimits, settingsWithPolicy, type ServerLimits } from './account-limits.ts';
 import { adminUser, migratorUser, serviceUser, type Account } from './accounts.ts';
 import { connectionWarning } from './server/connection-warning.ts';
+import type { LimitOptions } from './options.ts';
 
 const account = (user: string): Account => ({ user, password: 'secret' });
 
-function limitsOf(services: Record<string, object>, database: object = {}): ServerLimits {
-  const app = appFromData({
-    name: 'shop',
-    services: Object.fromEntries(
-      Object.entries(services).map(([name, keys]) => [name, { run: 'x', ...keys }]),
-    ),
-    routes: { '/': Object.keys(services)[0] },
-    database: { topology: 'single', ...database },
-  });
-  const logins = app.services.map(({ name }) => account(serviceUser(name)));
+function limitsOf(options: LimitOptions): ServerLimits {
+  const logins = options.services.map(({ name }) => account(serviceUser(name)));
   return serverLimits(
     { database: 'shop', admin: account(adminUser), migrator: account(migratorUser), services: logins },
-    publishedSettings(app),
+    settingsWithPolicy(options),
   );
 }
 
-test('an application with the default bounds publishes nothing, and each service keeps 500 connections', () => {
-  assert.deepEqual(
-    publishedSettings(
-      appFromData({ name: 'shop', services: { web: { run: 'x' } }, database: { topology: 'single' } }),
-    ),
-    {},
-  );
-  const { maxConnections, limits } = limitsOf({ web: {}, mail: { instances: { max: 40 } } });
+test('each service keeps 500 connections, and one with many instances gets more', () => {
+  const { maxConnections, limits } = limitsOf({
+    services: [
+      { name: 'web', maxInstances: 2 },
+      { name: 'mail', maxInstances: 40 },
+    ],
+  });
   assert.deepEqual(
     [maxConnections, ...Object.values(limits).map(({ connections }) => connections)],
     [2_550, 500, 2_000],
@@ -43,15 +34,15 @@ test('all accounts together leave connections for Holdfast, and none is without 
   const set = fc.option(fc.integer({ min: 20, max: 5_000 }), { nil: undefined });
   await fc.assert(
     fc.asyncProperty(services, fc.nat(4), set, async (bounds, people, most) => {
-      const { maxConnections, limits } = limitsOf(
-        Object.fromEntries(bounds.map((max, n) => [`s${n}`, { instances: { max } }])),
-        {
-          accounts: Object.fromEntries(
-            Array.from({ length: people }, (_, n) => [`p${n}`, { access: 'read' }]),
-          ),
-          settings: most === undefined ? {} : { max_connections: most },
-        },
-      );
+      const { maxConnections, limits } = limitsOf({
+        services: bounds.map((maxInstances, n) => ({ name: `s${n}`, maxInstances })),
+        accounts: Array.from({ length: people }, (_, n) => ({
+          name: `p${n}`,
+          access: 'read',
+          timeLimit: 300_000,
+        })),
+        settings: most === undefined ? {} : { max_connections: String(most) },
+      });
       const counts = Object.values(limits).map(({ connections }) => connections);
       assert.equal(maxConnections, most ?? maxConnections);
       assert.equal(counts.filter((count) => count >= 1).length, bounds.length + people);
@@ -66,7 +57,7 @@ test('all accounts together leave connections for Holdfast, and none is without 
 });
 
 test("a service with changesSchema is limited and named through the migrator's account", () => {
-  const { limits } = limitsOf({ blog: { changesSchema: true } });
+  const { limits } = limitsOf({ services: [{ name: 'blog', maxInstances: 2, changesSchema: true }] });
   assert.match(
     connectionWarning({ used: 530, most: 550, byUser: { [migratorUser]: 525 } }, limits) ?? '',
     /^blog uses all 525 allowed connections/,
@@ -84,14 +75,4 @@ test('prepared statements are reported before a service has reached its half, al
   assert.match(warning(451) ?? '', /^over 45 % of 1000 allowed prepared statements .* raise database/);
   assert.equal(warning(451), warning(999));
   assert.match(warning(1_000, 550) ?? '', /max_connections; all 1000 allowed prepared .* every client/);
-});
-
-test('an account cannot have the name of a service or the migrator, nor an external database', () => {
-  for (const name of ['web', 'migrator'])
-    assert.throws(
-      () => limitsOf({ web: {} }, { accounts: { [name]: { access: 'read' } } }),
-      /choose another name/,
-    );
-  const external = { topology: 'external', url: { from: 'URL' }, accounts: { analyst: { access: 'read' } } };
-  assert.throws(() => limitsOf({ web: {} }, external), /database.accounts: remove it/);
 });

@@ -3,9 +3,7 @@
  * `max_connections`, so no leak keeps out Holdfast's own work or another service. Pure.
  */
 import * as z from 'zod';
-import { settingNumber, type DatabaseSettings } from '../app/database-settings.ts';
-import type { App } from '../app/model.ts';
-import { servicesWithAccount } from '../app/service-access.ts';
+import { settingNumber, type DatabaseSettings } from './settings/setting-notation.ts';
 import {
   declaredUser,
   migratorUser,
@@ -15,6 +13,7 @@ import {
 } from './accounts.ts';
 import { MAX_CONNECTIONS, POLICY_KEY } from './settings/default-settings.ts';
 import { dynamicSettings } from './settings/restart-settings.ts';
+import type { LimitOptions } from './options.ts';
 
 const PER_INSTANCE = 50;
 const PER_DECLARED_ACCOUNT = 20;
@@ -25,7 +24,7 @@ const RESERVED = { least: 10, most: 50 };
 /** A member also has the connections of its replicas and of the heartbeat. */
 const PER_MEMBER = 2;
 
-/** What the servers need to know of the file, by user. It holds only what differs from the defaults, and is usually empty. */
+/** What the servers need to know of the options, by user. It holds only what differs from the defaults, and is usually empty. */
 const policySchema = z.object({
   /** The connections of the services that need more than `MAX_CONNECTIONS`. */
   demands: z.record(z.string(), z.number()).optional(),
@@ -43,18 +42,19 @@ export interface ServerLimits {
   readonly limits: Readonly<Record<string, AccountLimit>>;
 }
 
-/** Returns what a platform publishes to the running servers: the dynamic settings, and the policy as one more entry. */
-export function publishedSettings(app: Pick<App, 'services' | 'database'>): DatabaseSettings {
-  const { database } = app;
-  if (database === undefined || database.topology === 'external') return {};
-  const services = servicesWithAccount(app);
+/** Returns what is published to the running servers: the dynamic settings, and the policy as one more entry. */
+export function settingsWithPolicy({
+  services,
+  accounts = [],
+  settings: all,
+}: LimitOptions): DatabaseSettings {
   const demands = services
-    .map(({ name, instances }) => [serviceUser(name), PER_INSTANCE * instances.max] as const)
+    .map(({ name, maxInstances }) => [serviceUser(name), PER_INSTANCE * maxInstances] as const)
     .filter(([, demand]) => demand > MAX_CONNECTIONS);
   const migrators = services
     .filter(({ changesSchema }) => changesSchema)
     .map(({ name }) => serviceUser(name));
-  const timeLimits = (database.accounts ?? []).map((one) => [declaredUser(one), one.timeLimit] as const);
+  const timeLimits = accounts.map((one) => [declaredUser(one), one.timeLimit] as const);
   const policy: Policy = {
     ...(demands.length > 0 && {
       demands: Object.fromEntries(demands.toSorted(([a], [b]) => (a < b ? -1 : 1))),
@@ -62,7 +62,7 @@ export function publishedSettings(app: Pick<App, 'services' | 'database'>): Data
     ...(migrators.length > 0 && { migrators: migrators.toSorted() }),
     ...(timeLimits.length > 0 && { timeLimits: Object.fromEntries(timeLimits) }),
   };
-  const settings = dynamicSettings(database.settings);
+  const settings = dynamicSettings(all);
   return Object.keys(policy).length === 0 ? settings : { ...settings, [POLICY_KEY]: JSON.stringify(policy) };
 }
 

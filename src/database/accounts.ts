@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { DeclaredAccount } from '../app/model.ts';
+import type { DeclaredAccount } from './options.ts';
 import { shortDigest } from '../base/digest.ts';
 import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 

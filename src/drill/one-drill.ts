@@ -1,7 +1,7 @@
 /** Runs one drill: starts the users and the numbered writes, injects the fault, and collects the results. */
 import type { App } from '../app/model.ts';
 import { hasSqlProxy, servicesWithAccount } from '../app/service-access.ts';
-import { hasSeveralServers } from '../app/several-servers.ts';
+import { hasSeveralServers } from '../database/several-servers.ts';
 import { defined } from '../base/defined.ts';
 import { messageOf, OperationError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';

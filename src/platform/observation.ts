@@ -2,7 +2,7 @@
  * A snapshot of a running application, as a platform sees it. It is a plain value, and it is the input of planning and
  * of `status`. All times are in ms since the epoch.
  */
-import type { DatabaseSettings } from '../app/database-settings.ts';
+import type { DatabaseSettings } from '../database/settings/setting-notation.ts';
 import type { BackupStatus } from '../backup/report.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';

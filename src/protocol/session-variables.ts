@@ -1,5 +1,5 @@
 /** The environment variables of an instance with handoff. Pure. */
-import type { Service } from '../app/model.ts';
+import type { SessionOptions } from './options.ts';
 import { keySource } from './request-key.ts';
 
 /**
@@ -7,7 +7,7 @@ import { keySource } from './request-key.ts';
  * @param drainMs how long the instance may take to hand off its sessions after SIGTERM
  */
 export function sessionVariables(
-  { key, idle }: NonNullable<Service['stateful']>,
+  { key, idle }: SessionOptions,
   tokenFile: string,
   drainMs: number,
 ): Record<string, string> {

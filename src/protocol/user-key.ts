@@ -6,7 +6,7 @@
  * spelling, `.` or `..` in a path, or an encoded slash before the segment's end. Percent-encoding is decoded, so that
  * two spellings are one user. Headers have no encoding, and are used verbatim.
  */
-import type { UserKey } from '../app/model.ts';
+import type { UserKey } from './options.ts';
 import { assignLines, plain } from './assigned-cookie.ts';
 import { DECODE, decoded, decodingRules } from './percent-decoding.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData, parseApp } from '../app/parse.ts';
 import { explainKey, routedKey, statefulServiceOf } from './explain.ts';
 import { slotOf } from '../protocol/slot.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
+import type { UserKey } from '../protocol/options.ts';
 
 const table = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
 
@@ -54,23 +54,26 @@ test('a slot without an owner means 503', () => {
 });
 
 test('explain uses the named service, or the only stateful one', () => {
-  const app = parseApp(
-    'name: shop\nservices:\n  a: { run: x, stateful: { key: { header: u } } }\n  b: { run: x, stateful: { key: { header: u } } }\n  c: { run: x }\nroutes: { /: c }\n',
-    'holdfast.yaml',
-  );
-  const one = { ...app, services: app.services.filter(({ name }) => name !== 'b') };
-  const none = { ...app, services: app.services.filter(({ name }) => name === 'c') };
+  const stateful = { key: { kind: 'header', name: 'u' } } as const;
+  const all = [{ name: 'a', stateful }, { name: 'b', stateful }, { name: 'c' }];
+  const one = all.filter(({ name }) => name !== 'b');
+  const none = all.filter(({ name }) => name === 'c');
   assert.equal(statefulServiceOf(one, undefined), 'a');
-  assert.equal(statefulServiceOf(app, 'b'), 'b');
-  assert.throws(() => statefulServiceOf(app, undefined), /--service a \| b/);
-  assert.throws(() => statefulServiceOf(app, 'c'), /^UserError: c is stateless.* --service a \| b/);
-  assert.throws(() => statefulServiceOf(app, 'nope'), /there is no service "nope".* --service a \| b/);
+  assert.equal(statefulServiceOf(all, 'b'), 'b');
+  assert.throws(() => statefulServiceOf(all, undefined), /--service a \| b/);
+  assert.throws(() => statefulServiceOf(all, 'c'), /^UserError: c is stateless.* --service a \| b/);
+  assert.throws(() => statefulServiceOf(all, 'nope'), /there is no service "nope".* --service a \| b/);
   assert.throws(() => statefulServiceOf(none, undefined), /no service of this application is stateful/);
 });
 
 test('a typed key loses its outer spaces only where HTTP drops them', () => {
-  const routed = (key: object): object =>
-    routedKey(appFromData({ name: 'a', services: { web: { run: 'x', stateful: { key } } } }), 'web', ' ann ');
-  assert.deepEqual(routed({ header: 'x-user' }), { key: 'ann', keySource: 'the header x-user' });
-  assert.deepEqual(routed({ query: 'u' }), { key: ' ann ', keySource: 'the query parameter u' });
+  const routed = (key: UserKey): object => routedKey([{ name: 'web', stateful: { key } }], 'web', ' ann ');
+  assert.deepEqual(routed({ kind: 'header', name: 'x-user' }), {
+    key: 'ann',
+    keySource: 'the header x-user',
+  });
+  assert.deepEqual(routed({ kind: 'query', name: 'u' }), {
+    key: ' ann ',
+    keySource: 'the query parameter u',
+  });
 });

@@ -4,7 +4,7 @@
  */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
-import type { App, UserKey } from '../app/model.ts';
+import type { UserKey } from '../protocol/options.ts';
 import { duration } from '../base/format.ts';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
@@ -51,11 +51,20 @@ export interface ExplainFacts {
   readonly users?: Readonly<Record<string, number>>;
 }
 
+export interface ExplainedService {
+  readonly name: string;
+  /** Absent if any instance can serve any user. */
+  readonly stateful?: { readonly key: UserKey };
+}
+
 /**
  * Returns the stateful service to explain: the named one, or the only one.
  * @throws UserError when there is no such service, or the choice is ambiguous
  */
-export function statefulServiceOf({ services }: App, requested: string | undefined): string {
+export function statefulServiceOf(
+  services: readonly ExplainedService[],
+  requested: string | undefined,
+): string {
   const names = services.filter((service) => service.stateful !== undefined).map(({ name }) => name);
   if (names.length === 0)
     throw new UserError('no service of this application is stateful: any instance can serve any user');
@@ -72,7 +81,7 @@ export function statefulServiceOf({ services }: App, requested: string | undefin
 
 /** Returns a typed key as the router would see it. HTTP drops the spaces around the value of a header or a cookie. */
 export function routedKey(
-  { services }: App,
+  services: readonly ExplainedService[],
   service: string,
   typed: string,
 ): { key: string; keySource: string } {

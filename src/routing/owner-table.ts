@@ -7,7 +7,7 @@ import { endianness } from 'node:os';
 import * as z from 'zod';
 import { defined } from '../base/defined.ts';
 import { OperationError } from '../base/errors.ts';
-import type { TableKind } from '../app/model.ts';
+import type { TableKind } from './options.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
 import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './slot-range.ts';
 

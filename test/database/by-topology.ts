@@ -1,6 +1,6 @@
 /** Helpers for tests that change a database's topology. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../src/app/several-servers.ts';
+import type { SeveralServers } from '../../src/database/several-servers.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';

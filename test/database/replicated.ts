@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { SeveralServers } from '../../src/app/several-servers.ts';
+import type { SeveralServers } from '../../src/database/several-servers.ts';
 import { connectionUrl } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
 import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';

@@ -4,7 +4,7 @@ import { mkdir, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DatabaseSettings } from '../../src/app/database-settings.ts';
+import type { DatabaseSettings } from '../../src/database/settings/setting-notation.ts';
 import { nameRefusal, refusedSettings } from '../../src/app/validation/refused-settings.ts';
 import { UserError } from '../../src/base/errors.ts';
 import { withTemporaryServer } from '../../src/database/server/temporary-server.ts';

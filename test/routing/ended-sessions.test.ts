@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../src/app/model.ts';
+import type { UserKey } from '../../src/protocol/options.ts';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../../src/app/parse.ts';
-import { matches } from '../../src/app/request-match.ts';
+import { matches } from '../../src/routing/request-match.ts';
 import { defaultScenario } from '../../src/load/scenario/default-scenario.ts';
 import { answeredScenario } from '../../src/load/working-steps.ts';
 import { routerSpec } from '../../src/platform/machine/routing/router-spec.ts';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
-import type { UserKey } from '../../src/app/model.ts';
+import type { UserKey } from '../../src/protocol/options.ts';
 import { DECODING_SCRIPT_LINE } from '../../src/protocol/percent-decoding.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
 import { keyLines, userKeyOf } from '../../src/protocol/user-key.ts';

@@ -1,7 +1,7 @@
 /** With every kind of key, users reach their owners and stay there when the table changes. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../src/app/model.ts';
+import type { UserKey } from '../../src/protocol/options.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../src/app/model.ts';
+import type { UserKey } from '../../src/protocol/options.ts';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import type { RouterReport } from '../../src/routing/router/router-report.ts';
 import { routerMetrics } from '../../src/routing/router/runtime/router-metrics.ts';

@@ -3,7 +3,7 @@
  * whatever the folders and packages are called. Pure.
  */
 import { defaultDatabaseName } from '../validation/cross-field.ts';
-import { isFreeDatabaseName } from '../schema/database-schema.ts';
+import { isFreeDatabaseName } from '../../database/system-databases.ts';
 import { defined } from '../../base/defined.ts';
 import type { FolderFacts, ProgramFacts, ServiceGuess } from './folder-facts.ts';
 import { namesMariadb, recogniseFramework } from './recognise-framework.ts';

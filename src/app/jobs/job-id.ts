@@ -6,6 +6,3 @@ export function jobId(name: string): string {
 export function isJobId(id: string): boolean {
   return id.startsWith('job.');
 }
-
-/** Stands for the commands of `holdfast run` beside the ids of jobs and services, none of which has this name. */
-export const RUN_ID = 'holdfast.run';

@@ -2,7 +2,7 @@
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
 import { parseDuration } from '../../base/units.ts';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../backup-location.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../backup/store/location.ts';
 import {
   cronSchedule,
   durationWithin,

@@ -20,6 +20,7 @@ import {
   wholeNumber,
 } from './schema-terms.ts';
 import { replicasSource, secretKey, secretName, urlSource } from './value-source.ts';
+import { isFreeDatabaseName } from '../../database/system-databases.ts';
 
 const settingName = text("the name of one of MariaDB's system variables, such as max_connections", {
   pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,
@@ -198,8 +199,3 @@ export const migrations = group('path, run, image, configMap', {
     error: 'image or configMap, not both',
   })
   .meta({ not: { required: ['image', 'configMap'] } });
-
-/** Whether the name differs from those of MariaDB's system databases. */
-export function isFreeDatabaseName(name: string): boolean {
-  return !['mysql', 'sys', 'information_schema', 'performance_schema'].includes(name.toLowerCase());
-}

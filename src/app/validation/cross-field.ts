@@ -5,8 +5,9 @@
  */
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
-import { isBucket, vendorOf } from '../backup-location.ts';
-import { database as databaseSchema, isFreeDatabaseName } from '../schema/database-schema.ts';
+import { isBucket, vendorOf } from '../../backup/store/location.ts';
+import { database as databaseSchema } from '../schema/database-schema.ts';
+import { isFreeDatabaseName } from '../../database/system-databases.ts';
 import { placementShape } from '../schema/placement-schema.ts';
 import type { ValidationFinding } from './finding.ts';
 import { refusedSettings } from './refused-settings.ts';

@@ -4,15 +4,11 @@
  * takes only a variable's full name, so no abbreviation gets past this list. Pure.
  */
 import { entriesOf, valueAt } from '../../base/raw-value.ts';
-import { settingName, settingNumber, settingText, type SettingInFile } from '../database-settings.ts';
+import { namesLike, settingName, settingNumber } from '../../database/settings/setting-notation.ts';
+import { settingText, type SettingInFile } from '../database-settings.ts';
 import type { ValidationFinding } from './finding.ts';
 
 type Refusal = readonly [names: RegExp, reason: string];
-
-/** Builds a pattern from names separated by white space, in which `*` stands for any text. */
-export function namesLike(names: string): RegExp {
-  return new RegExp(`^(?:${names.trim().split(/\s+/).join('|').replaceAll('*', '.*')})$`);
-}
 
 /** These only tune replication, so they are exempt from the patterns below. */
 const TUNING = namesLike(`binlog_cache_size binlog_stmt_cache_size binlog_commit_wait_* slave_parallel_threads

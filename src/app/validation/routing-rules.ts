@@ -1,8 +1,15 @@
 /** Cross-field validation of host routes, redirects, rate limits, certificates, the Ingress and the Gateway. Pure. */
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
-import type { RequestMatch } from '../model.ts';
-import { byPrecedence, coversHost, hostsOf, isWildcard, matches, parseMatch } from '../request-match.ts';
+import type { RequestMatch } from '../../routing/options.ts';
+import {
+  byPrecedence,
+  coversHost,
+  hostsOf,
+  isWildcard,
+  matches,
+  parseMatch,
+} from '../../routing/request-match.ts';
 import type { ValidationFinding } from './finding.ts';
 
 /** Returns the findings in a file's raw data. */

@@ -10,7 +10,7 @@ import {
   templatesOf,
   variablesIn,
 } from '../service-variables.ts';
-import { hasSeveralServers } from '../several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import type { ValidationFinding } from './finding.ts';
 
 export function templateFindings(app: App, service: Service): ValidationFinding[] {

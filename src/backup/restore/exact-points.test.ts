@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { FORMAT, MemoryStore, schemaChange, transaction } from '../../../test/backup/made-up-log.ts';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../../database/settings/setting-notation.ts';
 import type { BackupServer } from '../../database/backup/backup-server.ts';
 import { replaySettings } from '../../database/backup/replay-settings.ts';
 import { Archive, type Entry } from '../archive/archive.ts';

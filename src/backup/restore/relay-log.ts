@@ -2,7 +2,7 @@
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../../database/settings/setting-notation.ts';
 import { timeText } from '../../base/format.ts';
 import { isHeartbeat, MAGIC, type Transaction } from '../../database/backup/binlog-events.ts';
 import { haveChanged } from '../../database/backup/replay-settings.ts';

@@ -1,5 +1,5 @@
 /** A site while it writes the archive, or tries to. It takes writes only after it has stored an entry, which no other site can have done. */
-import { RUN_ID } from '../../app/jobs/job-id.ts';
+import { RUN_ID } from '../options.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import type { Entry, Archive } from '../archive/archive.ts';

@@ -1,20 +1,11 @@
 /** Chooses the store for a location. The code for a vendor is loaded only when it is needed. */
-import { vendorOf } from '../../app/backup-location.ts';
+import { vendorOf } from './location.ts';
 import type { Environment } from '../../base/environment.ts';
 import type { Bucket } from './bucket-store.ts';
 import { FolderStore } from './folder-store.ts';
 import type { ObjectStore } from './object-store.ts';
 import type { ClientOptions } from './store-client.ts';
-
-export interface StoreSettings {
-  /** An absolute path, or the URL of a path in a bucket. */
-  readonly to: string;
-  readonly endpoint?: string | undefined;
-  readonly region?: string | undefined;
-  /** It takes the place of the proxy that the environment names. */
-  readonly proxy?: string | undefined;
-  readonly ca?: string | undefined;
-}
+import type { StoreSettings } from '../options.ts';
 
 /** @param env has the static credentials, if there are any */
 export async function openStore(

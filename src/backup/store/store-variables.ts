@@ -1,5 +1,5 @@
 /** The environment variables with which each kind of object store is reached. Pure. */
-import { vendorOf, type Vendor } from '../../app/backup-location.ts';
+import { vendorOf, type Vendor } from './location.ts';
 
 const words = (prefix: string, text: string): string[] => text.split(/\s+/).map((name) => prefix + name);
 

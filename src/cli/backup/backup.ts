@@ -1,13 +1,13 @@
 /** `holdfast backup status`, `list`, `now`, `verify` and `key`. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { isBucket } from '../../app/backup-location.ts';
+import { isBucket } from '../../backup/store/location.ts';
 import type { App } from '../../app/model.ts';
 import { identitiesIn } from '../../backup/archive/keys.ts';
 import { describeRequests } from '../../backup/archiver/request-rate.ts';
 import type { CheckedStatus } from '../../backup/report.ts';
 import { restorableSentence } from '../../backup/messages.ts';
-import { volumeSettings } from '../../backup/settings.ts';
+import { volumeSettings } from '../../platform/backup-settings.ts';
 import { describeVerification, isVerified } from '../../backup/verify/describe-verification.ts';
 import type { VolumeSummary } from '../../backup/volumes/snapshots/snapshots.ts';
 import type { SnapshotSummary } from '../../backup/volumes/snapshots/take-snapshot.ts';

@@ -1,7 +1,7 @@
 /** `holdfast restore` goes back to an earlier state, recovers a table, makes a staging copy, or brings an installation back. */
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import { createInterface } from 'node:readline/promises';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../app/backup-location.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../backup/store/location.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';

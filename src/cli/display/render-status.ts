@@ -1,7 +1,7 @@
 /** Formats a status, with one aligned line for each component and instance. Pure. */
 import { styleText } from 'node:util';
 import { notBackedUp } from '../../backup/messages.ts';
-import { describeUnprotected } from '../../backup/unprotected-volumes.ts';
+import { describeUnprotected } from '../../app/unprotected-volumes.ts';
 import { defined } from '../../base/defined.ts';
 import { counted, duration } from '../../base/format.ts';
 import { replicationState, withAlignedPositions } from '../../client/database/members.ts';

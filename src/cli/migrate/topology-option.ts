@@ -1,7 +1,7 @@
 /** Finds the topology for which a `migrate` command checks tables. */
 import { resolve } from 'node:path';
 import { loadApp } from '../../app/load.ts';
-import { hasSeveralServers, type SeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers, type SeveralServers } from '../../database/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 

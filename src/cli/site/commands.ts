@@ -29,7 +29,7 @@ import { connect } from '../../client/connect.ts';
 import { readIdentities, type KeyOptions } from '../backup/backup.ts';
 import { withTargetFlags } from '../../base/advice.ts';
 import { targetFlags } from '../../client/problems.ts';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../app/backup-location.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../backup/store/location.ts';
 import { followRestore } from '../backup/follow-restore.ts';
 import { describePlan } from '../backup/describe-restore.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';

@@ -1,10 +1,10 @@
 /** Brings the secrets in an archive back into an installation, on either platform. */
-import { vendorOf } from '../../app/backup-location.ts';
+import { vendorOf } from '../../backup/store/location.ts';
 import type { App } from '../../app/model.ts';
 import type { ApplicationState, UserSecrets } from '../../backup/archive/application-state.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
 import { hasSecret, type NeededValues } from '../../backup/find-state.ts';
-import { neededSecrets } from '../../backup/needed-secrets.ts';
+import { neededSecrets } from '../../app/needed-secrets.ts';
 import { credentialKeys } from '../../backup/store/store-variables.ts';
 import type { Environment } from '../../base/environment.ts';
 import type { Target } from '../app-client.ts';

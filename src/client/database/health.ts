@@ -1,5 +1,5 @@
 /** Reports a database's members, and what would happen if its primary failed now. */
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import { failoverReadiness, type FailoverReadiness } from '../../database/cluster/failover-readiness.ts';

@@ -1,5 +1,5 @@
 /** Makes another server the primary: as a planned switchover, or as the operator's choice when Holdfast cannot prove which data is newest. */
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { LeaseStore } from '../../database/cluster/lease-store.ts';

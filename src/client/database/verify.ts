@@ -1,6 +1,6 @@
 /** Asks the primary's agent to compare all servers, and follows it. The request is in the lease, so it outlives a failover. */
 import { randomUUID } from 'node:crypto';
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { LeaseStore } from '../../database/cluster/lease-store.ts';

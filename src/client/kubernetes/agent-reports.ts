@@ -2,7 +2,7 @@
  * Fetches each database member's position, replication lag and problems from its agent. These change with every write,
  * so the App's status does not carry them. Not every user has the permission to connect to pods.
  */
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import { allUnquoted } from '../../base/quoted-text.ts';
 import type { AgentState } from '../../database/agent/agent-state.ts';

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import type { ReadStream } from 'node:tty';
 import type { App, ExternalDatabase } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { migratorUser } from '../../database/accounts.ts';

@@ -1,6 +1,6 @@
 /** Reaches the database of an application on a cluster, through the API server. */
 import { appFromData } from '../../app/parse.ts';
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { connectionUrl } from '../../database/connection-url.ts';

@@ -37,12 +37,12 @@ export async function explainUser(
     instances = [],
   }: ExplainRequest & { readonly instances?: readonly ExplainedInstance[] },
 ): Promise<Explanation> {
-  const name = statefulServiceOf(app, service);
+  const name = statefulServiceOf(app.services, service);
   const owners = { namespace: ref.namespace, name: namesOf(ref.name).owners(name) };
   const data = (await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, owners))?.data;
   const text = data?.[TABLE_KEY];
   const table = requireTable(name, text === undefined ? undefined : decodeStoredText(text));
-  const { key, keySource } = routedKey(app, name, typed);
+  const { key, keySource } = routedKey(app.services, name, typed);
   const published = { history: parseHistoryText(data?.[HISTORY_KEY]), changes, keySource };
   const hasHandoff = app.services.some((one) => one.name === name && one.stateful?.handoff === true);
   try {

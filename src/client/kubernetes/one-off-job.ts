@@ -2,7 +2,7 @@
  * The Job for `holdfast run` and `holdfast volume`. Its container only waits, and the command is started in it by exec, which misses no early output
  * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
-import { RUN_ID } from '../../app/jobs/job-id.ts';
+import { RUN_ID } from '../../backup/options.ts';
 import type { App, Service } from '../../app/model.ts';
 import {
   HOLDFAST_USER,

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { loadApp } from '../../app/load.ts';
 import type { App, Database } from '../../app/model.ts';
-import { isMultiPrimary } from '../../app/several-servers.ts';
+import { isMultiPrimary } from '../../app/multi-primary.ts';
 import { UserError } from '../../base/errors.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
 import { migratorUser } from '../../database/accounts.ts';

@@ -1,5 +1,5 @@
 /** What a production installation should have, and the values that give it that. Pure. */
-import { isBucket } from '../../app/backup-location.ts';
+import { isBucket } from '../../backup/store/location.ts';
 import type { App, ManagedDatabase, Router, Service } from '../../app/model.ts';
 import { listed } from '../../base/format.ts';
 import type { Finding } from '../finding.ts';

@@ -4,7 +4,7 @@ import { SECRET_SUFFIX } from '../../app/init/compose/compose-secrets.ts';
 import { inspectCompose } from '../../app/init/compose/inspect-compose.ts';
 import { inspectFolder } from '../../app/init/inspect-folder.ts';
 import { loadApp } from '../../app/load.ts';
-import { neededSecrets } from '../../backup/needed-secrets.ts';
+import { neededSecrets } from '../../app/needed-secrets.ts';
 import { UserError } from '../../base/errors.ts';
 import type { Target } from '../app-client.ts';
 import { secretEntries, type SecretStore } from './secrets.ts';

@@ -6,7 +6,7 @@ import { secretKey, secretName } from '../../app/schema/value-source.ts';
 import { UserError } from '../../base/errors.ts';
 import { listed } from '../../base/format.ts';
 import type { Target } from '../app-client.ts';
-import { neededSecrets, type NeededSecret } from '../../backup/needed-secrets.ts';
+import { neededSecrets, type NeededSecret } from '../../app/needed-secrets.ts';
 
 /** Where a platform keeps secrets. */
 export interface SecretStore {

@@ -1,5 +1,5 @@
 /** Sets up a replica site, and reports on it. Following is planned first, so that the caller can show what is at stake and ask. */
-import { isBucket } from '../../app/backup-location.ts';
+import { isBucket } from '../../backup/store/location.ts';
 import { NO_SITE } from '../../backup/messages.ts';
 import type { BackupStatus, SiteStatus } from '../../backup/report.ts';
 import { hasOnlyCopy } from '../../backup/site/replica-status.ts';

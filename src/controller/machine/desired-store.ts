@@ -15,7 +15,7 @@ import type {
   Platform,
   ResolvedApp,
 } from '../../platform/platform.ts';
-import { requireSiteKey } from '../../backup/site/spec-checks.ts';
+import { requireSiteKey } from '../../app/site-checks.ts';
 import {
   nextMaintenance,
   nextState,

@@ -26,9 +26,9 @@ export async function explainOnMachine<P extends ResolvedApp>(
   { service, key: typed, changes }: ExplainRequest,
   { app, platform, observed }: ExplainInput<P>,
 ): Promise<Explanation> {
-  const name = statefulServiceOf(app, service);
+  const name = statefulServiceOf(app.services, service);
   const table = requireTable(name, platform.tables()[name]);
-  const { key, keySource } = routedKey(app, name, typed);
+  const { key, keySource } = routedKey(app.services, name, typed);
   const pin = await platform.pinOf(name, key);
   const owner = ownerOfSlot(table, slotOf(key)) ?? '';
   const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>

@@ -1,4 +1,4 @@
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import type { ComparisonStatus } from '../../database/verify/comparison-status.ts';
 import type { InstanceState } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';

@@ -4,7 +4,8 @@
  * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
  * instance is not, and neither is one on a silent node: its users stay through their sticky sessions, and new ones need not wait.
  */
-import type { Service, TableKind } from '../../app/model.ts';
+import type { Service } from '../../app/model.ts';
+import type { TableKind } from '../../routing/options.ts';
 import { listed } from '../../base/format.ts';
 import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import type { Log } from '../../base/log.ts';
 import { liveAccount, type DatabaseAccounts } from '../accounts.ts';

@@ -1,7 +1,7 @@
 /** Reads the agent's settings from its environment variables. */
 import * as z from 'zod';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import { durationIn, textIn, type Environment } from '../../base/environment.ts';
 import { UserError } from '../../base/errors.ts';

@@ -1,6 +1,6 @@
 /** Does the work of each phase of member-phase.ts. It runs one replication or Galera member for each generation. */
 import { randomUUID } from 'node:crypto';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { messageOf } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sleep, untilTick } from '../../base/sleep.ts';

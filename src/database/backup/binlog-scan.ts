@@ -3,7 +3,7 @@
  * together with a fingerprint of that transaction.
  */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
 import { journalTable } from '../migration-hold.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';

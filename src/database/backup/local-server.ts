@@ -3,7 +3,7 @@ import { cp, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { BEAT, hexText, type Account } from '../accounts.ts';
 import { sequenceOf } from '../replication/gtid.ts';

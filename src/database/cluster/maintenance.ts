@@ -1,4 +1,4 @@
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import type { Log } from '../../base/log.ts';
 import type { ServerSession } from '../server/server-session.ts';
 

@@ -2,7 +2,7 @@
  * The types that replication and Galera members share: addresses, reported state, and the interfaces of a member and
  * its server.
  */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import type { Account } from '../accounts.ts';
 import type { DataReport } from '../recovery/data-report.ts';
 import type { RelaxedFiles } from '../recovery/relaxed-files.ts';

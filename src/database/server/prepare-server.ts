@@ -1,7 +1,7 @@
 /** Prepares a server's start: initializes or upgrades its data, and writes its option and account files. */
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
 import { replaceFile } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { serverLimits } from '../account-limits.ts';

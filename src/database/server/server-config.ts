@@ -5,7 +5,7 @@
  */
 
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
 import { UserError } from '../../base/errors.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 import { galeraLines, type GaleraOptions } from '../galera/options.ts';

@@ -5,7 +5,7 @@
 import { mkdir } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { createConnection } from 'mysql2/promise';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from '../settings/setting-notation.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';

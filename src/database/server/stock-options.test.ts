@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { namesLike } from '../../app/validation/refused-settings.ts';
+import { namesLike } from '../settings/setting-notation.ts';
 import { globalVariables } from '../settings/default-settings.ts';
 import { serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { formerDefaults } from './upgrade-data.ts';

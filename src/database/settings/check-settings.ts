@@ -1,7 +1,7 @@
 /** Tries settings on an empty, temporary server, so that a running one never gets a wrong name or value. */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { settingNumber, type DatabaseSettings } from '../../app/database-settings.ts';
+import { settingNumber, type DatabaseSettings } from './setting-notation.ts';
 import { UserError } from '../../base/errors.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { seriesOf } from '../server/server-version.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from './setting-notation.ts';
 import { globalVariables, settingChanges } from './default-settings.ts';
 
 const MIB = 1_048_576;

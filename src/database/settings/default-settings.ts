@@ -1,5 +1,5 @@
 /** Holdfast's own values of dynamic variables, and the changes that bring a server from one set to another. Pure. */
-import { settingNumber, type DatabaseSettings } from '../../app/database-settings.ts';
+import { settingNumber, type DatabaseSettings } from './setting-notation.ts';
 import { queryLogFiles } from './query-logs.ts';
 import { dynamicSettings } from './restart-settings.ts';
 

@@ -1,6 +1,6 @@
 /** Keeps the dynamic variables of one run of a server at their desired values. */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from './setting-notation.ts';
 import { writeJson } from '../../base/files.ts';
 import { settingChanges } from './default-settings.ts';
 import { dynamicSettings, restartSettings } from './restart-settings.ts';

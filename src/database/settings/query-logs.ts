@@ -4,7 +4,7 @@
  */
 import { stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from './setting-notation.ts';
 import { readRange } from '../../base/files.ts';
 
 /** The files are in the data directory, and each switch is one of the variables that turn a log on. */

@@ -2,8 +2,7 @@
  * Tells the settings that need a restart from the dynamic ones. The list is static, so that a controller without a
  * MariaDB can plan with it. test/database/settings-catalog.soak.ts compares it with every supported series. Pure.
  */
-import type { DatabaseSettings } from '../../app/database-settings.ts';
-import { namesLike } from '../../app/validation/refused-settings.ts';
+import { namesLike, type DatabaseSettings } from './setting-notation.ts';
 
 /** These are read-only in at least one series. */
 const READ_ONLY =

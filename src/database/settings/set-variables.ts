@@ -1,5 +1,5 @@
 /** Sets global variables on a running server, and finds the values that MariaDB has silently replaced. */
-import { settingNumber } from '../../app/database-settings.ts';
+import { settingNumber } from './setting-notation.ts';
 import { messageOf } from '../../base/errors.ts';
 import { isFatal } from '../server-error.ts';
 import type { ServerRow } from '../server/server-session.ts';

@@ -1,5 +1,5 @@
 /** Writes settings as SQL and as option lines. No name or value can end its statement or its line. Pure. */
-import { settingNumber, type DatabaseSettings } from '../../app/database-settings.ts';
+import { settingNumber, type DatabaseSettings } from './setting-notation.ts';
 import { hexText, quotedName } from '../accounts.ts';
 import { quotedOption } from '../server/option-file.ts';
 import type { SettingChange } from './default-settings.ts';

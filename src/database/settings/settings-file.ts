@@ -1,7 +1,7 @@
 /** Stores settings as JSON, in a file, a ConfigMap or an environment variable. */
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import type { DatabaseSettings } from './setting-notation.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { readSmallFile } from '../small-file.ts';
 

@@ -2,7 +2,7 @@
  * Which tables are unsafe on a database with several servers, and the statement that fixes each. Lint, the migrator, the check
  * before a topology change and the agents all decide by this module. Pure.
  */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { quotedName } from '../accounts.ts';
 
 export interface TableFacts {

@@ -2,7 +2,7 @@
  * Watches the tables of a member's server. It warns about unsafe tables, and holds back a topology change that they
  * rule out.
  */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
 import { usualPause, type PollPause } from '../server/lull.ts';
 import { hexText, quotedName } from '../accounts.ts';

@@ -1,5 +1,5 @@
 /** A member's part in the comparison of the servers: it answers the primary, and does the comparing while it is the primary itself. */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';

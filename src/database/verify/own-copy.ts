@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import * as z from 'zod';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { OperationError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { DRILL_SCHEMA, hexText } from '../accounts.ts';

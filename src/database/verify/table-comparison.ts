@@ -2,7 +2,7 @@
  * Compares one table of the primary with other servers, one range at a time and without locks. A range that does not match is cut
  * into smaller ones, and only a single row that still does not match is locked. See settle-range.ts.
  */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { firstRange, isSameChecksum, type Checksum } from '../compare/checksums.ts';

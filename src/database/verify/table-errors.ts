@@ -1,5 +1,5 @@
 /** Decides which tables are compared, and what an error says about a table. Pure. */
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../several-servers.ts';
 import type { ListedTable } from '../compare/compared-table.ts';
 import { errorNumber } from '../server-error.ts';
 

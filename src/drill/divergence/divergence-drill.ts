@@ -2,7 +2,7 @@
  * Proves that a row which differs is found: on one server by the comparison of `database verify`, and in a restore by that of
  * `backup verify`. It changes only a table of its own, and needs no virtual users.
  */
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { DIVERGING, SECRET_CHANGE } from '../../backup/drill-table.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';

@@ -1,6 +1,6 @@
 /** The database faults. Each platform only supplies a way to reach a server's processes. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { messageOf } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import { ownProgram } from '../../base/own-program.ts';

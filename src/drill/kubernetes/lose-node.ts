@@ -2,7 +2,7 @@
  * Imitates the loss of a node without access to it. The node is cordoned, the application's instances on it are force-deleted, and its
  * routers, ledgers and database servers are frozen. An instance cannot be frozen, because its image may have no shell.
  */
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sleep } from '../../base/sleep.ts';
 import { listPods } from '../../client/kubernetes/app-pods.ts';

@@ -1,5 +1,7 @@
 /** Guesses a scenario from the routes and smoke tests in `holdfast.yaml`, for applications that have none. Pure. */
-import type { App, Route, Service, UserKey } from '../../app/model.ts';
+import type { App, Service } from '../../app/model.ts';
+import type { Route } from '../../routing/options.ts';
+import type { UserKey } from '../../protocol/options.ts';
 import { requestName } from './request-name.ts';
 import type { Headers, Scenario, Step, Users } from './scenario.ts';
 import { parseTemplate, type Template } from './template.ts';

@@ -1,5 +1,5 @@
 /** Follows which database each part of a dump belongs to, and selects one. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../app/schema/database-schema.ts';
+import { isFreeDatabaseName } from '../../database/system-databases.ts';
 import { listed } from '../../base/format.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';

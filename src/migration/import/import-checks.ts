@@ -1,6 +1,6 @@
 /** What an import checks before it loads a dump, and before it lets the loaded tables replace the database. */
 import type { RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { itemTable, ledgerTables } from '../../database/ledger-tables.ts';
 import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
 import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';

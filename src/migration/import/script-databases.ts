@@ -1,5 +1,5 @@
 /** Selects the application's database among those that start-up scripts work on. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../app/schema/database-schema.ts';
+import { isFreeDatabaseName } from '../../database/system-databases.ts';
 import { listed, printable } from '../../base/format.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { readSession, type SqlSessionSettings } from '../connection/connect.ts';

@@ -4,7 +4,7 @@
  */
 
 import { UserError } from '../../base/errors.ts';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { readSession } from '../connection/connect.ts';
 import type { MigrationSet } from '../files/migration-set.ts';
 import type { ShadowSettings } from '../shadow/perform-dry-run.ts';

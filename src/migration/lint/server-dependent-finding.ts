@@ -1,6 +1,6 @@
 /** Reports a statement whose result can depend on the server, with its cost and a cheaper way. Pure. */
 
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { counted } from '../../base/format.ts';
 import type { ServerDependence } from '../../database/compare/server-dependent.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';

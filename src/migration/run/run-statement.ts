@@ -5,7 +5,7 @@
  */
 
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { pauseSql } from '../../database/activity/lock-retry.ts';
 import { isFatal } from '../../database/server-error.ts';

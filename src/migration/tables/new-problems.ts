@@ -1,6 +1,6 @@
 /** Finds the unsafe tables that a series of statements introduces, from their schema changes on the shadow. Pure. */
 
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import {
   definedTable,
   tableProblems,

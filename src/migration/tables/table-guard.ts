@@ -4,7 +4,7 @@
  * checked.
  */
 
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { SeveralServers } from '../../database/several-servers.ts';
 import { describeProblem } from '../../database/tables/table-safety.ts';
 import { predictPlan, pendingSteps, type PlanPredictionRequest } from '../run/inspect.ts';
 import { MigrationRefused } from '../migration-failure.ts';

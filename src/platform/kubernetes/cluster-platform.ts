@@ -49,7 +49,7 @@ import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
-import { requireSharedStore, requireSiteKey } from '../../backup/site/spec-checks.ts';
+import { requireSharedStore, requireSiteKey } from '../../app/site-checks.ts';
 import { observeBackup } from './observe/observe-backup.ts';
 import { servingOf, type Serving } from '../../release/serving.ts';
 import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';

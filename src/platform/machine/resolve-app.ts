@@ -9,7 +9,7 @@ import { listeningServices } from '../../app/listening-services.ts';
 import { withPageText } from '../../app/maintenance-page.ts';
 import type { App } from '../../app/model.ts';
 import { notifyUrl } from '../../app/notify-url.ts';
-import { hasSeveralServers } from '../../app/several-servers.ts';
+import { hasSeveralServers } from '../../database/several-servers.ts';
 import { tlsSecrets } from '../../app/tls-secrets.ts';
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';

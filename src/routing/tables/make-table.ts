@@ -1,6 +1,6 @@
 /** The four owner table algorithms, by their names in the file. */
 import { defined } from '../../base/defined.ts';
-import type { TableKind } from '../../app/model.ts';
+import type { TableKind } from '../options.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { maglevTable } from './maglev.ts';
 import type { MakeTable, WeightedMember } from './member.ts';

@@ -4,7 +4,7 @@
  * change must complete on all members without an operator.
  */
 import assert from 'node:assert/strict';
-import type { SeveralServers } from '../../../src/app/several-servers.ts';
+import type { SeveralServers } from '../../../src/database/several-servers.ts';
 import { VirtualTime } from '../../simulation/virtual-time.ts';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { ChangingAgent, restoredData, type ChangingContext, type ClusterWithData } from './changing-agent.ts';

@@ -1,5 +1,5 @@
 /** An agent that runs the real lifecycle of a member, and so changes between replication and Galera and follows restores. */
-import type { SeveralServers } from '../../../src/app/several-servers.ts';
+import type { SeveralServers } from '../../../src/database/several-servers.ts';
 import { MemberLifecycle } from '../../../src/database/agent/member-lifecycle.ts';
 import type { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
 import type { MemberDependencies } from '../../../src/database/cluster/member-dependencies.ts';

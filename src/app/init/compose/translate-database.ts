@@ -1,10 +1,9 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
 import { defined } from '../../../base/defined.ts';
-import { settingNumber } from '../../database-settings.ts';
+import { settingNumber, namesLike } from '../../../database/settings/setting-notation.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
-import { namesLike } from '../../validation/refused-settings.ts';
 import { translateLogins } from './translate-logins.ts';
 import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
 

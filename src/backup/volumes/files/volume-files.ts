@@ -1,5 +1,5 @@
 /** How backups reach the files of volumes: directly on a machine, and through an agent's pod on Kubernetes. */
-import type { Volume } from '../../../app/model.ts';
+import type { NamedVolume } from '../../options.ts';
 import type { FileEntry } from './file-entry.ts';
 import type { WatchState } from './folder-watch.ts';
 import type { ScannedPiece } from './pieces.ts';
@@ -71,7 +71,7 @@ export interface Volumes {
   stopServices(services: readonly string[], signal: AbortSignal): Promise<AsyncDisposable>;
 }
 
-export interface BackedUpVolume extends Pick<Volume, 'name' | 'perInstance'> {
+export interface BackedUpVolume extends NamedVolume {
   /** The services that must not run while a restore swaps its files. */
   readonly stops: readonly string[];
 }
@@ -81,7 +81,7 @@ export function volumeId(name: string, ordinal?: number): string {
 }
 
 /** Returns the volume and the instance that an id names, if it is one of these. */
-export function findVolume<Known extends Pick<Volume, 'name' | 'perInstance'>>(
+export function findVolume<Known extends NamedVolume>(
   volumes: readonly Known[] | undefined,
   id: string,
 ): { readonly volume: Known; readonly ordinal: number | undefined } | undefined {

@@ -6,7 +6,7 @@ import type { Target } from '../../app-client.ts';
 import type { Cluster } from '../connection.ts';
 import { targetFlags } from '../../problems.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { neededSecrets } from '../../../backup/needed-secrets.ts';
+import { neededSecrets } from '../../../app/needed-secrets.ts';
 import { secretEntries } from '../../secrets/secrets.ts';
 
 /**

@@ -1,7 +1,8 @@
 /** Keeps a staging copy off the original's addresses, where it would get the original's users or never start. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../../app/model.ts';
-import { coversHost, publicHosts } from '../../../app/request-match.ts';
+import { coversHost } from '../../../routing/request-match.ts';
+import { publicHosts } from '../../../app/public-hosts.ts';
 import { entriesOf, isMap } from '../../../base/raw-value.ts';
 
 /** Returns the keys with which `copy` claims an address of `original`. */

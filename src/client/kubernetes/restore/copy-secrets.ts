@@ -1,7 +1,7 @@
 /** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
 import { randomBytes } from 'node:crypto';
 import type { App } from '../../../app/model.ts';
-import { neededSecrets } from '../../../backup/needed-secrets.ts';
+import { neededSecrets } from '../../../app/needed-secrets.ts';
 import { UserError } from '../../../base/errors.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
 import { shellWord } from '../../../base/shell-command.ts';

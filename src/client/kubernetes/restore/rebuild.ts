@@ -3,7 +3,7 @@
  * empty database. Its backup pod then reads the archive, and the data is swapped in as in any other restore. The hold ends last, so
  * a restore that was killed is resumed by running it again.
  */
-import { isBucket } from '../../../app/backup-location.ts';
+import { isBucket } from '../../../backup/store/location.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
@@ -35,7 +35,7 @@ import { endLossWarning, restartLedger, writeGenerated, writeKey, writeValues } 
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
-import { requireSharedStore } from '../../../backup/site/spec-checks.ts';
+import { requireSharedStore } from '../../../app/site-checks.ts';
 
 interface Source {
   readonly from: string;

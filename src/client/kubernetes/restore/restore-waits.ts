@@ -18,7 +18,7 @@ import type { ClusterApp } from '../connection.ts';
 import { restoreHold } from './starting-point.ts';
 
 import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
-import { neededSecrets } from '../../../backup/needed-secrets.ts';
+import { neededSecrets } from '../../../app/needed-secrets.ts';
 import type { App } from '../../../app/model.ts';
 import { clusterSecrets } from '../secrets.ts';
 import { valueAt } from '../../../base/raw-value.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { isBucket } from '../../../app/backup-location.ts';
+import { isBucket } from '../../../backup/store/location.ts';
 import { MANIFEST } from '../../../backup/archive/format.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { locationInPod } from '../../../platform/kubernetes/objects/backup-objects.ts';

@@ -4,7 +4,7 @@
  */
 import type { App } from '../../../app/model.ts';
 import { emptyStartRefusal, NOT_RESTORED_YET, type ArchiveFinding } from '../../../backup/messages.ts';
-import type { StoreSettings } from '../../../backup/store/open-store.ts';
+import type { StoreSettings } from '../../../backup/options.ts';
 import { unknownContextFlags } from '../../../base/advice.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { parseJson } from '../../../base/or-undefined.ts';

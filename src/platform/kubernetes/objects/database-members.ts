@@ -11,7 +11,8 @@ import type {
 } from 'kubernetes-types/core/v1.js';
 import { PLACEMENT_ORDER, type KeyOrder } from '../../key-order.ts';
 import type { App, Placement } from '../../../app/model.ts';
-import { hasSeveralServers, isMultiPrimary } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
+import { isMultiPrimary } from '../../../app/multi-primary.ts';
 import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { httpProbe, podFieldVariable } from './container-settings.ts';

@@ -2,7 +2,7 @@
 import type { App } from '../../../app/model.ts';
 import { SQL_PROXY_PORTS } from '../../../app/service-access.ts';
 import { DEFAULT_PORT } from '../../../app/service-variables.ts';
-import { isMultiPrimary } from '../../../app/several-servers.ts';
+import { isMultiPrimary } from '../../../app/multi-primary.ts';
 import { migratorUser } from '../../../database/accounts.ts';
 
 /** The label on every object of an application. */

@@ -3,7 +3,8 @@
  * Both forward whole hosts, because the routers choose the service. Pure.
  */
 import type { App, Ingress } from '../../../app/model.ts';
-import { isWildcard, publicHosts } from '../../../app/request-match.ts';
+import { isWildcard } from '../../../routing/request-match.ts';
+import { publicHosts } from '../../../app/public-hosts.ts';
 import { defined } from '../../../base/defined.ts';
 import { seconds } from './container-settings.ts';
 import { manifest, type Manifest, type ManifestMeta } from './manifest.ts';

@@ -4,8 +4,8 @@
 import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
-import { backendsOf } from '../../../routing/router/config/app-backends.ts';
-import { isProxied, proxyHeaders } from '../../../routing/router/config/load-balancer.ts';
+import { backendsOf } from '../../app-backends.ts';
+import { isProxied, proxyHeaders } from '../../../app/router-proxies.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';

@@ -4,7 +4,7 @@
  */
 import type { App } from '../../../app/model.ts';
 import { servicesWithAccount } from '../../../app/service-access.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import { KEY_SEED_BYTES } from '../../../backup/settings.ts';
 import { UserError } from '../../../base/errors.ts';
 import {

@@ -15,7 +15,7 @@ import {
   templatesOf,
   variablesIn,
 } from '../../../app/service-variables.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import { UserError } from '../../../base/errors.ts';
 import { migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { sessionVariables } from '../../../protocol/session-variables.ts';

@@ -74,7 +74,7 @@ import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { unmetRequest, oneNodeWarnings, storageIn } from '../volumes/volume-problems.ts';
 import { commitsAlone, failedOverAt, failedOverFrom } from '../../../database/cluster/lease.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import { componentState, type ComponentInput } from './component-state.ts';
 import { refusalOf } from './pod-refusal.ts';
 import { sideBySide, sideOf } from '../../../release/serving.ts';

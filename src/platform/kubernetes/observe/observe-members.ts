@@ -1,7 +1,7 @@
 /** Observes the roles in a database with several servers, and picks the next server to restart. Pure. */
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import { orUndefined } from '../../../base/or-undefined.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../database/cluster/lease.ts';

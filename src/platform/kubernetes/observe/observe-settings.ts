@@ -5,7 +5,7 @@
 import type { App } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
-import { publishedSettings } from '../../../database/account-limits.ts';
+import { publishedSettings } from '../../published-settings.ts';
 import { SETTINGS_FILE, settingsText } from '../../../database/settings/settings-file.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { settingsVariable } from '../objects/database-objects.ts';

@@ -4,7 +4,7 @@ import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import type { SeveralServers } from '../../../app/several-servers.ts';
+import type { SeveralServers } from '../../../database/several-servers.ts';
 import { NO_LEASE } from '../../../database/cluster/lease.ts';
 import { foundationLayer } from '../objects/application-objects.ts';
 import type { Manifest } from '../objects/manifest.ts';

@@ -1,6 +1,6 @@
 /** Whether a topology change has to wait for the check of the tables, and what the check has found. Pure. */
 import { defined } from '../../../base/defined.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import type { App } from '../../../app/model.ts';
 import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { DatabasePreflight } from '../../observation.ts';

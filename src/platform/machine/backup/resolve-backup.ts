@@ -1,9 +1,10 @@
 /** Resolves an application's backups on a machine: their location, their key and the credentials of their store. */
 import { resolve } from 'node:path';
-import { isBucket } from '../../../app/backup-location.ts';
+import { isBucket } from '../../../backup/store/location.ts';
 import type { App } from '../../../app/model.ts';
 import { emptyStartRefusal } from '../../../backup/messages.ts';
-import { backupSettings, KEY_SEED_BYTES, type BackupSettings } from '../../../backup/settings.ts';
+import { backupSettings } from '../../backup-settings.ts';
+import { KEY_SEED_BYTES, type BackupSettings } from '../../../backup/settings.ts';
 import {
   CONNECTION_VARIABLES,
   cloudVariables,

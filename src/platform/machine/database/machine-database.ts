@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { DatabaseSettings } from '../../../app/database-settings.ts';
+import type { DatabaseSettings } from '../../../database/settings/setting-notation.ts';
 import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { sleep, untilTick } from '../../../base/sleep.ts';

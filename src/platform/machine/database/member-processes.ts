@@ -2,9 +2,9 @@
  * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
  */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../../app/database-settings.ts';
+import type { DatabaseSettings } from '../../../database/settings/setting-notation.ts';
 import type { ManagedDatabase } from '../../../app/model.ts';
-import type { SeveralServers } from '../../../app/several-servers.ts';
+import type { SeveralServers } from '../../../database/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { ownBuild } from '../../../base/own-build.ts';

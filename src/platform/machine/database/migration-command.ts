@@ -4,7 +4,7 @@ import type { RowDataPacket } from 'mysql2/promise';
 import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers } from '../../../database/several-servers.ts';
 import { excerpt } from '../../../base/excerpt.ts';
 import { duration } from '../../../base/format.ts';
 import { sleep } from '../../../base/sleep.ts';

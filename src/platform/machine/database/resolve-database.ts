@@ -5,13 +5,13 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
 import { hasSqlProxy, PRIMARY_WAIT, servicesWithAccount } from '../../../app/service-access.ts';
-import { isMultiPrimary } from '../../../app/several-servers.ts';
+import { isMultiPrimary } from '../../../app/multi-primary.ts';
 import { defined } from '../../../base/defined.ts';
 import { UserError } from '../../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../../base/files.ts';
 import { hostAndPort } from '../../../base/host-and-port.ts';
 import { requireProgram } from '../../../base/programs.ts';
-import { publishedSettings } from '../../../database/account-limits.ts';
+import { publishedSettings } from '../../published-settings.ts';
 import {
   adminUser,
   declaredUser,

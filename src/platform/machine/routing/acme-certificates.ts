@@ -5,7 +5,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Acme } from '../../../app/model.ts';
+import type { Acme } from '../../../routing/options.ts';
 import { defined } from '../../../base/defined.ts';
 import { messageOf, OperationError } from '../../../base/errors.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';

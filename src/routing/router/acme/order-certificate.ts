@@ -3,7 +3,7 @@
  * the account by itself, so nothing has to be published for an order.
  */
 import type { Client, Order } from 'acme-client';
-import type { Acme } from '../../../app/model.ts';
+import type { Acme } from '../../options.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { sleepOrThrow } from '../../../base/sleep.ts';

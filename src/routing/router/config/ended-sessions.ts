@@ -5,7 +5,7 @@
  * HAProxy has no action that deletes a stick-table entry, and it does not replicate deletions to peers. So the entry
  * stays and is flagged as ended. The flag replicates like the entry itself, and the user's next session clears it.
  */
-import type { UserKey } from '../../../app/model.ts';
+import type { UserKey } from '../../../protocol/options.ts';
 import { plain } from '../../../protocol/assigned-cookie.ts';
 
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */

@@ -1,5 +1,4 @@
 /** Settings for load balancers in front of the router: a readiness path, and long-lived idle connections. */
-import type { Router } from '../../../app/model.ts';
 import { NOT_SHUTTING_DOWN } from './router-shutdown.ts';
 
 /** The router serves this path itself, even over HTTP when users are redirected to HTTPS. */
@@ -15,19 +14,6 @@ export const READY_LINES = [
   `  http-request return status 503 content-type text/plain string "ending\\n" if !${NOT_SHUTTING_DOWN} ${IS_READY_PATH}`,
   `  http-request return status 200 content-type text/plain string "ready\\n" if ${IS_READY_PATH}`,
 ];
-
-/** Returns whether the file indicates that there is a proxy in front of the router. */
-export function isProxied({ ingress, gateway, trustedProxies = [] }: Router): boolean {
-  return ingress !== undefined || gateway !== undefined || trustedProxies.length > 0;
-}
-
-/**
- * Returns the further forwarding headers that the proxies set. Whoever lists a proxy vouches for the usual ones. An
- * ingress is known to set only the address and the protocol, and passes on the client's other headers.
- */
-export function proxyHeaders({ trustedHeaders }: Router, hasIngress: boolean): readonly string[] {
-  return trustedHeaders ?? (hasIngress ? [] : ['Forwarded', 'X-Forwarded-*']);
-}
 
 /**
  * Returns the idle timeouts. Load balancers keep a few connections idle for up to 600 s (Google's), and the client must

@@ -2,7 +2,6 @@
  * The maintenance page, and who gets past it. The frontend responds before it chooses a service, so these responses count as no
  * service's errors, and sticky sessions stay as they are.
  */
-import type { SmokeRequest } from '../../../app/model.ts';
 import { token } from '../../../base/haproxy/syntax.ts';
 import { network } from './client-address.ts';
 import type { RouterSpec } from './router-spec.ts';
@@ -32,7 +31,10 @@ function bypassCookie(path: string): string {
 }
 
 /** @param path the bypass link, if maintenance is on */
-export function withBypass(request: SmokeRequest, path: string | undefined): SmokeRequest {
+export function withBypass<Request extends { readonly headers: Readonly<Record<string, string>> }>(
+  request: Request,
+  path: string | undefined,
+): Request {
   if (path === undefined) return request;
   const { headers } = request;
   const name = Object.keys(headers).find((one) => one.toLowerCase() === 'cookie') ?? 'cookie';

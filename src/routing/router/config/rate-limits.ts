@@ -6,8 +6,8 @@
  * Retry-After is therefore admitted, however often it was rejected.
  */
 import { DECODE_LENIENTLY } from '../../../protocol/percent-decoding.ts';
-import type { RateLimit } from '../../../app/model.ts';
-import { byHost, byPath } from '../../../app/request-match.ts';
+import type { RateLimit } from '../../options.ts';
+import { byHost, byPath } from '../../request-match.ts';
 import { quoted } from '../../../base/haproxy/syntax.ts';
 import { HAS_ADDRESS, network } from './client-address.ts';
 import { IS_OWN_HOST, isHost, pathLines, SLASHES } from './request-conditions.ts';

@@ -1,6 +1,6 @@
 /** HAProxy's conditions for a request's host and path, which routes, redirects and rate limits share. */
-import type { RequestMatch } from '../../../app/model.ts';
-import { hostsOf, isWildcard } from '../../../app/request-match.ts';
+import type { RequestMatch } from '../../options.ts';
+import { hostsOf, isWildcard } from '../../request-match.ts';
 import { quoted, token } from '../../../base/haproxy/syntax.ts';
 import { plain } from '../../../protocol/assigned-cookie.ts';
 import type { RouterSpec } from './router-spec.ts';

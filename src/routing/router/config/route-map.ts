@@ -10,8 +10,8 @@
  *     ANY/old/ holdfast_redirect|/old|302|/new|/new/
  *     OWN/ holdfast_no_route|a.example and b.example
  */
-import type { Redirect, RequestMatch, Route } from '../../../app/model.ts';
-import { byPath, byPrecedence, hostsOf, isWildcard } from '../../../app/request-match.ts';
+import type { Redirect, RequestMatch, Route } from '../../options.ts';
+import { byPath, byPrecedence, hostsOf, isWildcard } from '../../request-match.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import { listed } from '../../../base/format.ts';

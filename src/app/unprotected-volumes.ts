@@ -1,5 +1,5 @@
 /** Tells the user of volumes that no backup has, because the application has none. Pure. */
-import type { App } from '../app/model.ts';
+import type { App } from './model.ts';
 import { listed } from '../base/format.ts';
 
 /** Returns undefined if there are none. One with `backup: false` is left out on purpose. */

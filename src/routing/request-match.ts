@@ -1,6 +1,6 @@
 /** The meaning of keys such as `/login` and `blog.example/`, which routes, redirects and rate limits share. Pure. */
 import { byCode } from '../base/format.ts';
-import type { App, RequestMatch } from './model.ts';
+import type { RequestMatch } from './options.ts';
 
 /** Splits a key into its host and its path. */
 export function parseMatch(key: string): RequestMatch {
@@ -42,9 +42,4 @@ export function byPrecedence(a: RequestMatch, b: RequestMatch): number {
 /** Returns each host of these matches once, with the wildcards last. */
 export function hostsOf(all: readonly RequestMatch[]): string[] {
   return [...new Set(all.toSorted(byHost).flatMap(({ host }) => host ?? []))];
-}
-
-/** Returns the hosts of the routes, followed by those that are only redirected. */
-export function publicHosts({ routes, router }: Pick<App, 'routes' | 'router'>): string[] {
-  return [...new Set([...hostsOf(routes), ...hostsOf(router.redirects ?? [])])];
 }

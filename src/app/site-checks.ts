@@ -1,7 +1,7 @@
 /** Refuses a spec that a site cannot run. Pure. */
-import { UserError } from '../../base/errors.ts';
-import { isBucket } from '../../app/backup-location.ts';
-import type { App } from '../../app/model.ts';
+import { UserError } from '../base/errors.ts';
+import { isBucket } from '../backup/store/location.ts';
+import type { App } from './model.ts';
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */
 export function requireSiteKey({ backup }: App, replica: object | undefined): void {

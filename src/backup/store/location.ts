@@ -1,4 +1,4 @@
-/** The kinds of `backup.to`: a folder, or a URL whose scheme names the API of an object store. */
+/** The kinds of location of an archive: a folder, or a URL whose scheme names the API of an object store. */
 const VENDORS = ['s3', 'gs', 'azure'] as const;
 
 export type Vendor = (typeof VENDORS)[number];

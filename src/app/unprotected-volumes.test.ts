@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../app/parse.ts';
+import { appFromData } from './parse.ts';
 import { volumesWithoutBackup } from './unprotected-volumes.ts';
 
 test('a volume is named unless it is backed up, or left out on purpose', () => {
