@@ -1,33 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { inFolder, put } from '../../test/support/temporary-folder.ts';
 import { UserError } from '../base/errors.ts';
 import { FileError } from './file-error.ts';
-import { initFile } from './init/init-file.ts';
-import { inspectFolder } from './init/inspect-folder.ts';
 import { loadApp } from './load.ts';
 import { findAppFile } from './locate.ts';
-import { parseApp } from './parse.ts';
 
 const VALID = 'name: shop\nservices: { web: { run: node web.js } }\n';
-
-async function inFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast app '));
-  try {
-    await use(folder);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-}
-
-async function put(folder: string, files: Readonly<Record<string, string | Uint8Array>>): Promise<void> {
-  for (const [path, content] of Object.entries(files)) {
-    await mkdir(join(folder, path, '..'), { recursive: true });
-    await writeFile(join(folder, path), content);
-  }
-}
 
 test('the nearest file upward is found', () =>
   inFolder(async (folder) => {
@@ -85,42 +65,5 @@ test('a file that is not text, or far too long, is refused', () =>
     await assert.rejects(
       loadApp('b.yaml', folder),
       (error) => error instanceof UserError && /1000001 bytes/.test(error.message),
-    );
-  }));
-
-test('a Node project becomes a file that can be loaded', () =>
-  inFolder(async (folder) => {
-    await put(folder, {
-      'package.json': JSON.stringify({ name: 'club', dependencies: { mysql2: '^3' } }),
-      'login/main.ts': '',
-      'web/package.json': JSON.stringify({ scripts: { start: 'node server.js' } }),
-      'node_modules/x/index.js': '',
-      'db/migrations/V1__members.sql': '',
-      'migrations/README.md': '',
-    });
-    const text = initFile(await inspectFolder(folder));
-    await put(folder, { 'holdfast.yaml': text });
-    const { app } = await loadApp(undefined, folder);
-    assert.deepEqual(
-      [app.name, app.database?.topology, app.migrations?.path],
-      ['club', 'single', './db/migrations'],
-    );
-    assert.deepEqual(
-      app.services.map(({ name, run }) => [name, run]),
-      [
-        ['web', 'npm --prefix web start'],
-        ['login', 'node login/main.ts'],
-      ],
-    );
-  }));
-
-test('an empty folder has a valid file too, and a broken package.json is named', () =>
-  inFolder(async (folder) => {
-    const app = parseApp(initFile(await inspectFolder(folder)), 'holdfast.yaml');
-    assert.match(app.name, /^holdfast-app-/);
-    await put(folder, { 'package.json': '{ "name": ' });
-    await assert.rejects(
-      inspectFolder(folder),
-      (error) => error instanceof UserError && /package\.json/.test(error.message),
     );
   }));

@@ -1,4 +1,5 @@
 /** The options and the process context that every command receives. */
+import { PLATFORMS } from './platforms.ts';
 import type { Command } from 'commander';
 import type { Environment } from '../base/environment.ts';
 import type { Target } from '../client/app-client.ts';
@@ -64,5 +65,6 @@ export function targetOf(
     interrupted,
     hurried,
     notify: (message) => void stderr.write(`${message}\n`),
+    platforms: PLATFORMS,
   };
 }

@@ -1,6 +1,6 @@
 /** `holdfast dashboard` serves a live page about the application until Ctrl-C. */
 import { once } from 'node:events';
-import { connect, connectActivity } from '../client/connect.ts';
+import { connect } from '../client/connect.ts';
 import { serveDashboard } from '../dashboard/server.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -21,8 +21,6 @@ export async function dashboard(options: DashboardOptions, context: CommandConte
   await using served = await serveDashboard({
     client,
     target,
-    connect,
-    connectActivity,
     allowsActions,
     port: options.port,
     onNextLink: (link) => target.notify(`The link was used. For another browser: ${link}`),

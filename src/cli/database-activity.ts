@@ -2,7 +2,7 @@
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted, duration, printable, timeText } from '../base/format.ts';
 import { sleep } from '../base/sleep.ts';
-import { connectActivity } from '../client/connect.ts';
+import { platformOf } from '../client/connect.ts';
 import { changeText, preparedAdvice, rowsText, shortDuration } from '../client/database/activity-text.ts';
 import { queriesOf, topOf, type Top, type TopConnection } from '../client/database/activity.ts';
 import { killOperation } from '../client/operations.ts';
@@ -32,7 +32,8 @@ const LISTED_CHANGES = 10;
 
 /** @returns 1 if a server could not be asked */
 export async function databaseTop(options: TopOptions, context: CommandContext): Promise<number> {
-  const access = await connectActivity(targetOf(options, context));
+  const target = targetOf(options, context);
+  const access = await platformOf(target).activity(target);
   const isLive = options.watch === true && context.stdout.isTTY && options.json !== true;
   const display = isLive ? new LiveDisplay(context.stdout) : undefined;
   for (;;) {
@@ -114,10 +115,9 @@ export async function databaseQueries(
 ): Promise<number> {
   const { since, limit, service } = options;
   const request = { span: durationOf('--since', since), limit, service, id };
-  const [ranking, flags] = [
-    await queriesOf(await connectActivity(targetOf(options, context)), request),
-    targetFlags(options),
-  ];
+  const target = targetOf(options, context);
+  const ranking = await queriesOf(await platformOf(target).activity(target), request);
+  const flags = targetFlags(options);
   if (id !== undefined && ranking.queries.length === 0)
     throw new UserError(
       `no statement ${JSON.stringify(id)} has run in the last ${since}; see: holdfast database queries${flags}`,

@@ -1,6 +1,6 @@
 /** `holdfast doctor` reports what is missing on this machine or a cluster, and how to fix it. */
 import { EXIT_FAILED } from '../base/errors.ts';
-import { diagnose } from '../client/connect.ts';
+import { platformOf } from '../client/connect.ts';
 import type { Finding } from '../client/finding.ts';
 import type { FileLines } from '../client/production/file-lines.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -14,7 +14,8 @@ export interface DoctorOptions extends CommonOptions {
 /** @returns 0 when `up`, or `deploy` on a cluster, has everything it needs, and 1 otherwise */
 export async function doctor(options: DoctorOptions, context: CommandContext): Promise<number> {
   if (options.production === true) return production(options, context);
-  const findings = await diagnose(targetOf(options, context));
+  const target = targetOf(options, context);
+  const findings = await platformOf(target).diagnose(target);
   if (options.json === true) printJson(context, findings);
   else print(context, findings.map((finding) => renderFinding(finding, painter(context.stdout))).join('\n'));
   return findings.every((finding) => finding.ok) ? 0 : EXIT_FAILED;

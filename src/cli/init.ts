@@ -15,7 +15,6 @@ import { errorCode, OperationError, UserError } from '../base/errors.ts';
 import { readIfThere } from '../base/files.ts';
 import { listed } from '../base/format.ts';
 import { shellWord } from '../base/shell-command.ts';
-import { connectImages } from '../client/connect.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 
@@ -71,7 +70,9 @@ async function inspectOptions(
   { env, interrupted }: CommandContext,
 ): Promise<InspectOptions> {
   const isOffline = offline || !['', '0'].includes(env['HOLDFAST_OFFLINE'] ?? '');
-  return { shell: env, lookUpImage: isOffline ? undefined : await connectImages({ env, interrupted }) };
+  if (isOffline) return { shell: env };
+  const { imageLookup } = await import('../client/kubernetes/deploy/images/image-lookup.ts');
+  return { shell: env, lookUpImage: imageLookup({ env, interrupted }) };
 }
 
 /** Writes holdfast.yaml, and completes the ignore files of its builds. Returns the added lines by file. */

@@ -1,6 +1,6 @@
 /** `holdfast run` runs one command with a service's environment, such as a framework's console. */
 import { UserError } from '../base/errors.ts';
-import { runOneOff } from '../client/connect.ts';
+import { platformOf } from '../client/connect.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 
@@ -19,7 +19,8 @@ export async function runCommand(
   if (command.length === 0)
     throw new UserError(`which command? For example: holdfast run ${service} -- python manage.py shell`);
   const { stdout, stderr } = context;
-  return runOneOff(targetOf(options, context), {
+  const target = targetOf(options, context);
+  return platformOf(target).runOneOff(target, {
     service,
     command,
     migrator: options.migrator === true,

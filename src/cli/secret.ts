@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { UserError } from '../base/errors.ts';
 import { printable } from '../base/format.ts';
-import { connectSecrets } from '../client/connect.ts';
+import { platformOf } from '../client/connect.ts';
 import {
   MOST_SECRET_BYTES,
   removeSecret,
@@ -26,7 +26,8 @@ export async function set(
   context: CommandContext,
 ): Promise<number> {
   requireSecretNames(secret, key);
-  const store = await connectSecrets(targetOf(options, context));
+  const target = targetOf(options, context);
+  const store = await platformOf(target).secrets(target);
   const input = process.stdin.isTTY
     ? await askHidden(`Value of ${secret} ${key}: `, context)
     : await readInput();
@@ -43,7 +44,11 @@ export interface ImportSecretsOptions extends CommonOptions {
 export async function importSecrets(options: ImportSecretsOptions, context: CommandContext): Promise<number> {
   const { importComposeSecrets } = await import('../client/secrets/import-compose.ts');
   const target = targetOf(options, context);
-  const results = await importComposeSecrets(await connectSecrets(target), target, options.replace === true);
+  const results = await importComposeSecrets(
+    await platformOf(target).secrets(target),
+    target,
+    options.replace === true,
+  );
   const said = {
     set: 'is set.',
     kept: 'was already set. --replace overwrites it.',
@@ -88,7 +93,7 @@ export async function askHidden(prompt: string, { stderr }: CommandContext): Pro
 
 export async function list(options: CommonOptions, context: CommandContext): Promise<number> {
   const target = targetOf(options, context);
-  const store = await connectSecrets(target);
+  const store = await platformOf(target).secrets(target);
   const entries = await secretEntries(store, await secretsOfFile(target), await store.names());
   const rows = entries.map(({ secret, key, state, usedBy }) => ({
     name: printable(`${secret} ${key ?? ''}`),
@@ -113,7 +118,7 @@ export async function remove(
   requireSecretNames(secret, key);
   const target = targetOf(options, context);
   await removeSecret(
-    await connectSecrets(target),
+    await platformOf(target).secrets(target),
     { secret, key },
     options.force === true ? [] : await secretsOfFile(target),
   );

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { UserError } from '../base/errors.ts';
 import { megabytes } from '../base/format.ts';
-import { keepPrivate } from '../client/connect.ts';
+import { keepPrivate } from '../client/machine/private-output.ts';
 import { exportVolume, importVolume } from '../client/volumes/transfer.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

@@ -18,6 +18,7 @@ import type { InstalledBackup } from './backup/backup-access.ts';
 import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';
 import type { Relay } from './local-port.ts';
+import type { Platforms } from './platform-access.ts';
 
 /** Says which application to operate, and on whose behalf. */
 export interface Target {
@@ -37,6 +38,8 @@ export interface Target {
   readonly hurried: AbortSignal;
   /** Receives progress messages and warnings that are meant for a person. */
   readonly notify: (message: string) => void;
+  /** The program supplies both platforms, so that operations import neither. `context` chooses between them. */
+  readonly platforms: Platforms;
 }
 
 /** Methods throw a `UserError` that says what to do when the application is not running or does not exist. */

@@ -7,6 +7,7 @@ import type { AppClient, Target } from './app-client.ts';
 import type { ServiceRollout } from './canaries.ts';
 import type { Killed } from './database/activity.ts';
 import type { SwitchoverResult } from './database/switchover.ts';
+import { platformOf } from './connect.ts';
 
 export interface Operation<Result = unknown> {
   /** The arguments of `holdfast` that run it. */
@@ -59,11 +60,8 @@ export function killOperation(id: string): {
   return {
     command: `database kill ${id}`,
     async run(_, target) {
-      const [{ killConnection }, { connectActivity }] = await Promise.all([
-        import('./database/activity.ts'),
-        import('./connect.ts'),
-      ]);
-      return killConnection(await connectActivity(target), id);
+      const { killConnection } = await import('./database/activity.ts');
+      return killConnection(await platformOf(target).activity(target), id);
     },
   };
 }

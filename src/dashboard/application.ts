@@ -5,7 +5,7 @@ import { withTargetFlags } from '../base/advice.ts';
 import { messageOf, UserError } from '../base/errors.ts';
 import { shellWord } from '../base/shell-command.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
-import { queriesOf, topOf, type ActivityAccess, type Top } from '../client/database/activity.ts';
+import { queriesOf, topOf, type Top } from '../client/database/activity.ts';
 import { failoverOf, readLease } from '../client/database/health.ts';
 import { withAlignedPositions } from '../client/database/members.ts';
 import { planSwitchover } from '../client/database/switchover.ts';
@@ -22,6 +22,7 @@ import { queriesView } from './queries.ts';
 import { SharedPoll } from './shared-poll.ts';
 import { detailsOf, withFlags } from './snapshot-details.ts';
 import type { Action, LogSearch, NumberedLine, Preview, Queries, Series, Snapshot, Traffic } from './view.ts';
+import { connect, platformOf } from '../client/connect.ts';
 
 /** The least time between two reads, in ms. */
 const REST = { status: 900, history: 4_000, definition: 5_000, queries: 4_000, top: 1_500 };
@@ -34,9 +35,6 @@ const RANKED_STATEMENTS = 100;
 export interface ApplicationOptions {
   readonly client: AppClient;
   readonly target: Target;
-  /** Following logs ends only with its client's target, so each reader needs a client of its own. */
-  readonly connect: (target: Target) => Promise<AppClient>;
-  readonly connectActivity: (target: Target) => Promise<ActivityAccess>;
   readonly allowsActions: boolean;
 }
 
@@ -50,13 +48,14 @@ export class Application {
   readonly #top: SharedPoll<Top>;
 
   constructor(options: ApplicationOptions) {
-    const { client, target, connect, connectActivity } = options;
+    const { client, target } = options;
     this.#options = options;
     this.#history = new SharedPoll(() => client.history(), REST.history);
     this.#definition = new SharedPoll(() => client.definition(), REST.definition);
-    this.#top = new SharedPoll(async () => topOf(await connectActivity(target)), REST.top);
+    this.#top = new SharedPoll(async () => topOf(await platformOf(target).activity(target)), REST.top);
     this.#queries = new SharedPoll(
-      async () => queriesView(await queriesOf(await connectActivity(target), { limit: RANKED_STATEMENTS })),
+      async () =>
+        queriesView(await queriesOf(await platformOf(target).activity(target), { limit: RANKED_STATEMENTS })),
       REST.queries,
     );
     this.logs = new LogFeeds(async (about, onLine, signal) => {
@@ -115,8 +114,9 @@ export class Application {
   }
 
   async #propose(action: Action): Promise<Proposal> {
-    const { client, target, connectActivity } = this.#options;
-    if (action.kind === 'kill') return proposeKill(action.id, await topOf(await connectActivity(target)));
+    const { client, target } = this.#options;
+    if (action.kind === 'kill')
+      return proposeKill(action.id, await topOf(await platformOf(target).activity(target)));
     if (action.kind === 'switchover') {
       const { before, to } = await planSwitchover(client, undefined, target);
       return proposeSwitchover(before.primary ?? '', to);

@@ -28,6 +28,7 @@ import {
   untilBackup,
 } from './shop.ts';
 import { isCommandRunning } from '../../src/platform/machine/backup/one-off-commands.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const DROP = 'migrations/V2__drop.sql';
 
@@ -120,6 +121,7 @@ describe('an application with backups in S3', () => {
       env: {},
       interrupted: signal,
       hurried: signal,
+      platforms: PLATFORMS,
       notify: () => undefined,
     });
     assert.equal((await client.history()).events.filter(({ kind }) => kind === 'restore').length, 1);

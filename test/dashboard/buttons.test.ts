@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { pollUntil } from '../../src/base/poll.ts';
 import { commandLine } from '../../src/cli/command-line.ts';
 import { targetOf, type CommandContext } from '../../src/cli/command.ts';
-import { connect, connectActivity } from '../../src/client/connect.ts';
+import { connect } from '../../src/client/connect.ts';
 import { listenForControl, type ServedControl } from '../../src/controller/machine/control-server.ts';
 import { Application } from '../../src/dashboard/application.ts';
 import type { Action } from '../../src/dashboard/view.ts';
@@ -16,6 +16,7 @@ import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
 import { openStateFolder } from '../../src/platform/machine/state/open-state-folder.ts';
 import { controlSocket, leaseFolder, stateFolder } from '../../src/platform/machine/state/state-folder.ts';
 import { CANARY, FakeApplication } from './fake-application.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const FILE = `name: shop
 services: { web: { run: 'true', instances: { min: 2, max: 6 }, rollout: {} } }
@@ -107,8 +108,6 @@ for (const [action, change] of Object.values(BUTTONS))
       const page = new Application({
         client: await connect(target),
         target,
-        connect,
-        connectActivity,
         allowsActions: true,
       });
       const { title, command } = await page.preview(action);

@@ -12,6 +12,7 @@ import type { ComparisonStatus } from '../../src/database/verify/comparison-stat
 import type { History } from '../../src/platform/history.ts';
 import type { RolloutStatus } from '../../src/platform/rollout-status.ts';
 import type { InstanceStatus, ServiceStatus } from '../../src/platform/status.ts';
+import type { PlatformAccess } from '../../src/client/platform-access.ts';
 
 const MINUTE = 60_000;
 
@@ -148,12 +149,22 @@ export class FakeApplication {
 
   serve({ allowsActions = false, port = 0 } = {}): Promise<Dashboard> {
     const { signal } = new AbortController();
-    const target = { cwd: '/', env: {}, interrupted: signal, hurried: signal, notify: () => undefined };
+    const used: Pick<PlatformAccess, 'connect' | 'activity'> = {
+      connect: (own) => Promise.resolve(this.#client(own)),
+      activity: () => Promise.resolve(this.#activity()),
+    };
+    const platforms = { machine: used as PlatformAccess, cluster: used as PlatformAccess };
+    const target = {
+      cwd: '/',
+      env: {},
+      interrupted: signal,
+      hurried: signal,
+      notify: () => undefined,
+      platforms,
+    };
     return serveDashboard({
       client: this.#client(target),
       target,
-      connect: (own) => Promise.resolve(this.#client(own)),
-      connectActivity: () => Promise.resolve(this.#activity()),
       allowsActions,
       port,
       onNextLink: (link) => this.links.push(link),

@@ -22,6 +22,7 @@ import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { ask, assertShop, assertShopSells, dumpFile } from './dumps/shop.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const FILE = `name: app
 services: { web: { run: none } }
@@ -256,6 +257,7 @@ test('a dump is one snapshot, and writes go on while it is taken', async () => {
     env: { ...process.env, THE_DATABASE: url },
     interrupted: never,
     hurried: never,
+    platforms: PLATFORMS,
     notify: () => undefined,
   };
   await using access = await (await (await connect(target)).database()).access();

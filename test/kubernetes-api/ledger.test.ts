@@ -10,6 +10,7 @@ import type { Ledger } from '../../src/ledger/client/ledger.ts';
 import { LedgerRefusedError } from '../../src/ledger/client/ledger-error.ts';
 import { clusterCheckpoints } from '../../src/platform/kubernetes/ledger-checkpoints.ts';
 import { fakeApi, json, refuse, type Answer, type FakeApi } from './fake-api.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const TOKEN = 'unguessable';
 const PROXY = '/api/v1/namespaces/default/services/shop-ledger%3Ahttp/proxy';
@@ -38,7 +39,13 @@ async function ledgerOn(t: TestContext, answer: Answer): Promise<{ ledger: Ledge
   await writeFile(join(folder, 'config'), JSON.stringify(config));
   const { signal } = new AbortController();
   const about = { cwd: folder, env: { KUBECONFIG: join(folder, 'config') }, interrupted: signal };
-  const access = await connectLedger({ ...about, context: '.', hurried: signal, notify: assert.fail });
+  const access = await connectLedger({
+    ...about,
+    context: '.',
+    hurried: signal,
+    platforms: PLATFORMS,
+    notify: assert.fail,
+  });
   const ledger = await access.connect();
   return { ledger, api };
 }

@@ -10,6 +10,7 @@ import { openPage } from '../example/browser.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { BY_HEADER, NOTES, smallApp } from './support/small-app.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const WITHIN = 90_000;
 
@@ -33,6 +34,7 @@ test('traffic, an access log line, a scaling and a failover appear, also in the 
     env: { KUBECONFIG: holdfast.cluster.kubeconfig },
     interrupted: signal,
     hurried: signal,
+    platforms: PLATFORMS,
     notify: () => undefined,
   });
   const appears = (kind: string): Promise<void> =>

@@ -22,6 +22,7 @@ import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { slowDisk } from '../support/slow-disk.ts';
 import { query } from './application-database.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const APP = `name: shop
 testing: true
@@ -154,7 +155,14 @@ test('capacity', async (t) => {
 async function testedIn(app: AppFolder): Promise<{ context: Target; tested: TestedApplication }> {
   const never = new AbortController().signal;
   const { env } = process;
-  const context: Target = { notify: () => undefined, env, cwd: app.path, interrupted: never, hurried: never };
+  const context: Target = {
+    notify: () => undefined,
+    env,
+    cwd: app.path,
+    interrupted: never,
+    hurried: never,
+    platforms: PLATFORMS,
+  };
   const found = await loadApp(undefined, app.path);
   const tested = await testedApplication(found.app, await connectMachine(context), context);
   return { context, tested };

@@ -13,6 +13,7 @@ import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { channel, ECHO_COMMAND, echoCall } from '../support/http2-service.ts';
 import { checkTransfers } from '../support/volume-transfers.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 let app: AppFolder;
 
@@ -58,6 +59,7 @@ test('a volume stays as it is if an import fails, is interrupted or leads out of
     env: process.env,
     interrupted: interrupt.signal,
     hurried: interrupt.signal,
+    platforms: PLATFORMS,
     notify: () => undefined,
   };
   const transfer = { volume: 'uploads', folder: 'other', replace: true, onBytes: () => undefined };

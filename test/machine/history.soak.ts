@@ -7,6 +7,7 @@ import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { callAll } from './support.ts';
+import { PLATFORMS } from '../../src/cli/platforms.ts';
 
 const FILE = `name: shop
 services:
@@ -28,6 +29,7 @@ test('the history has traffic, sessions, and each change once, and the router lo
     env: {},
     interrupted: signal,
     hurried: signal,
+    platforms: PLATFORMS,
     notify: () => undefined,
   });
   const port = await app.routerPort();

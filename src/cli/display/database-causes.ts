@@ -3,7 +3,7 @@
  * canary ran more slowly. It says nothing if the user may not ask, or the database does not respond.
  */
 import type { Target } from '../../client/app-client.ts';
-import { connectActivity } from '../../client/connect.ts';
+import { platformOf } from '../../client/connect.ts';
 import type { LockWait } from '../../client/database/activity-text.ts';
 import { targetFlags } from '../../client/problems.ts';
 import type { AppStatus } from '../../controller/control.ts';
@@ -17,7 +17,8 @@ export async function lockWaits(target: Target): Promise<LockWait[]> {
     import('../../client/database/activity.ts'),
     import('../../client/database/activity-text.ts'),
   ]);
-  return connectActivity(target)
+  return platformOf(target)
+    .activity(target)
     .then(topOf)
     .then(
       (top) => lockWaitsOf(top, targetFlags(target)),
@@ -32,7 +33,8 @@ export async function slowerStatements(service: string, target: Target): Promise
     import('../../database/activity/query-ranking.ts'),
     import('../database-activity.ts'),
   ]);
-  const ranking = await connectActivity(target)
+  const ranking = await platformOf(target)
+    .activity(target)
     .then((access) => queriesOf(access, { service }))
     .catch(() => undefined);
   const changed = changedQueries(ranking?.queries ?? []).slice(0, MOST_STATEMENTS);

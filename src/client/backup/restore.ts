@@ -11,7 +11,7 @@ import { listed, timeText } from '../../base/format.ts';
 import { shellWord } from '../../base/shell-command.ts';
 import { holdReason } from '../../database/migration-hold.ts';
 import type { AppClient, Target } from '../app-client.ts';
-import { connect, connectRebuild } from '../connect.ts';
+import { connect, platformOf } from '../connect.ts';
 import { targetFlags } from '../problems.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 import type { Rebuild, RebuildRequest } from './rebuild.ts';
@@ -62,7 +62,7 @@ export async function planRestore(
   progress: ShowProgress,
 ): Promise<PlannedRestore> {
   if (request.into !== undefined) await flushOriginal(target, request, progress).catch(() => undefined);
-  const rebuild = await connectRebuild(target, request, progress);
+  const rebuild = await platformOf(target).rebuild(target, request, progress);
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
   const { effect } = rebuild;
   const { source, plan, state } = await readArchive(rebuild, { target, to, request }, progress);
@@ -113,7 +113,7 @@ export async function planSecrets(
   request: RebuildRequest,
   progress: ShowProgress,
 ): Promise<PlannedSecrets> {
-  const rebuild = await connectRebuild(target, { ...request, secrets: true }, progress);
+  const rebuild = await platformOf(target).rebuild(target, { ...request, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
   // The target may be a moment ago, which an idle archive has not reached. The plan reports it if it still has not.
   await rebuild.run('flush', {}).catch(() => undefined);

@@ -7,7 +7,7 @@ import type { ServerConnection } from '../../database/activity/connections.ts';
 import type { QueryRanking, RankingRequest } from '../../database/activity/query-ranking.ts';
 import type { KillOutcome, ServerActivity } from '../../database/activity/server-activity.ts';
 
-/** The platform's part. `connectActivity` returns it. */
+/** The platform's part. `PlatformAccess.activity` returns it. */
 export interface ActivityAccess {
   /** @throws UserError if Holdfast runs no database for the application */
   servers(): Promise<readonly ActiveServer[]>;

@@ -8,7 +8,7 @@ import { awaitsInitialData } from './awaits-initial-data.ts';
 import { NotEmpty } from '../../migration/import/import-dump.ts';
 import type { Script } from '../../migration/import/load-scripts.ts';
 import type { AppClient, Target } from '../app-client.ts';
-import { loadOwnFile } from '../connect.ts';
+import { platformOf } from '../connect.ts';
 import { importDatabase, type ImportRequest, type ImportResult } from './import.ts';
 
 export type InitialDataRequest = Pick<ImportRequest, 'replace' | 'dryRun' | 'allowNoPrimaryKey'> & {
@@ -29,7 +29,7 @@ export async function importInitialData(
 ): Promise<ImportResult | undefined> {
   const status = await client.status();
   const isHeld = awaitsInitialData(status) && request.dryRun !== true;
-  const { app, folder } = await loadOwnFile(target);
+  const { app, folder } = await platformOf(target).ownFile(target);
   const files = initialDataOf(app);
   if (status?.idle !== undefined) throw new UserError(`nothing can be imported, because ${status.idle}`);
   const precedesMigrations = app.migrations !== undefined && app.migrations.run === undefined;

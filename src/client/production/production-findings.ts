@@ -3,7 +3,7 @@ import { readTexts } from '../../app/load.ts';
 import { locateApp } from '../../app/locate.ts';
 import { parseMergedApp } from '../../app/parse.ts';
 import type { Target } from '../app-client.ts';
-import { diagnose, onPlatform } from '../connect.ts';
+import { onPlatform, platformOf } from '../connect.ts';
 import type { Finding } from '../finding.ts';
 import { targetFlags } from '../problems.ts';
 import { productionChecklist, type ChecklistItem } from './checklist.ts';
@@ -32,7 +32,7 @@ export async function productionReport(target: Target): Promise<ProductionReport
   const isCluster = await onPlatform(target, { machine: async () => false, cluster: async () => true });
   const items = productionChecklist(app, { isCluster, flags: targetFlags(target) });
   // The checklist says more about the backup. A key that exists only in the installation is lost with it.
-  const usual = (await diagnose(target))
+  const usual = (await platformOf(target).diagnose(target))
     .filter(({ check }) => check !== 'backup')
     .map((one) => (one.check === KEY && one.warning === true ? { ...one, ok: false, warning: false } : one));
   const isKeyUnknown = app.backup?.encrypt.length === 0 && usual.every(({ check }) => check !== KEY);

@@ -20,7 +20,7 @@ import { altersTable } from '../../migration/sql/altered-table.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import type { App } from '../../app/model.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
-import { connectSecrets } from '../connect.ts';
+import { platformOf } from '../connect.ts';
 import { describeProblems, targetFlags } from '../problems.ts';
 
 export interface Replica {
@@ -75,7 +75,7 @@ function canStartServices({ state, problem, database, router }: AppStatus): bool
 /** Without a key nothing is known of the archive's secrets. The promotion itself insists on one. */
 async function secretBlockers({ target, app, inspection: { state } }: Replica): Promise<string[]> {
   if (state === undefined) return [];
-  return (await missingSecrets(await connectSecrets(target), app))
+  return (await missingSecrets(await platformOf(target).secrets(target), app))
     .filter((one) => !hasSecret(state.secrets, one))
     .map(
       ({ secret, key }) =>

@@ -24,7 +24,7 @@ import type { AppClient, Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
 import type { Rebuild } from '../backup/rebuild.ts';
 import { needsHold } from '../backup/restore.ts';
-import { connect, connectRebuild } from '../connect.ts';
+import { connect, platformOf } from '../connect.ts';
 import { promotionBlockers } from './blockers.ts';
 import { inspectPrimary, NO_KEY, siteRequest } from './replica.ts';
 import { initialDataOf } from '../../app/initial-data.ts';
@@ -107,7 +107,7 @@ async function planOrder(
   const inspection = await inspectPrimary(access, identities, target);
   const { turn, checked } = inspection;
   const state = await requireAccess(site, inspection, isForced);
-  const rebuild = await connectRebuild(target, { identities, secrets: true }, progress);
+  const rebuild = await platformOf(target).rebuild(target, { identities, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
   const { source } = rebuild;
   const plan = to ? await rebuild.run('plan', { source, target: sentAt(to, Date.now()) }, progress) : kept;

@@ -15,7 +15,7 @@ import type { Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
 import type { RebuildRequest } from '../backup/rebuild.ts';
 import { readArchive } from '../backup/restore.ts';
-import { connect, connectRebuild, siteDefinition } from '../connect.ts';
+import { connect, platformOf } from '../connect.ts';
 import { promotionBlockers } from './blockers.ts';
 
 export interface PlannedFollow {
@@ -46,14 +46,14 @@ export async function planFollow(
   request: RebuildRequest,
   progress: ShowProgress,
 ): Promise<PlannedFollow> {
-  const { backup } = await siteDefinition(target);
+  const { backup } = await platformOf(target).siteDefinition(target);
   if (backup?.site === undefined) throw new UserError(NO_SITE);
   const mayHaveOwnData = !hasOnlyCopy(await replicaAt(target));
   const { from = backup.to } = request;
 
   const rebuild = isOtherBucket(from, backup.to)
     ? undefined
-    : await connectRebuild(target, { ...request, from }, progress);
+    : await platformOf(target).rebuild(target, { ...request, from }, progress);
   if (rebuild?.source.isReadOnly !== false)
     throw new UserError(`all sites share one archive, so set backup.to to ${from}`);
   const { state } = await readArchive(

@@ -11,7 +11,7 @@ import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { printable } from '../../base/format.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Target } from '../app-client.ts';
-import { runInVolume } from '../connect.ts';
+import { platformOf } from '../connect.ts';
 import type { ProgramStreams } from '../database/sql-access.ts';
 import type { VolumeName } from './volume-command.ts';
 import { END_MARKER, EXPORT_SCRIPT, IMPORT_SCRIPT, REFUSED } from './volume-scripts.ts';
@@ -116,12 +116,14 @@ async function runScript(
   ];
   const stderr = new PassThrough();
   const said = text(stderr).then(firstLines);
-  const code = await runInVolume(target, {
-    volume,
-    instance,
-    command,
-    streams: { ...streams, stderr },
-  }).finally(() => stderr.end());
+  const code = await platformOf(target)
+    .runInVolume(target, {
+      volume,
+      instance,
+      command,
+      streams: { ...streams, stderr },
+    })
+    .finally(() => stderr.end());
   if (code === REFUSED) throw new UserError(await said);
   if (code !== 0) throw new OperationError(`copying failed: ${(await said) || 'it was interrupted'}`);
   if ((await said) !== '') target.notify(`warning: ${await said}`);
