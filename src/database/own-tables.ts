@@ -2,9 +2,6 @@
 import { ledgerTables } from './ledger-tables.ts';
 import { holdTable, journalTable } from './migration-hold.ts';
 
-/** The applied statements. See journal.ts. */
-export { journalTable };
-
 /** The migration lease. See lease.ts. */
 export const leaseTable = 'holdfast_migration_lease';
 

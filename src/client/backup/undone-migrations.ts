@@ -2,7 +2,7 @@
 import type { Migrations } from '../../app/model.ts';
 import type { MigrationFacts } from '../../backup/installation-operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
-import { journalTable } from '../../database/own-tables.ts';
+import { journalTable } from '../../database/migration-hold.ts';
 
 type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges' | 'isAllRead'>;
 

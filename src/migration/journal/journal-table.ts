@@ -7,7 +7,7 @@ import type { Connection } from 'mysql2/promise';
 import { quotedName } from '../../database/accounts.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import { changeOwnTable } from '../connection/change-own-table.ts';
-import { journalTable } from '../../database/own-tables.ts';
+import { journalTable } from '../../database/migration-hold.ts';
 
 /** The connection and table through which a journal is accessed. */
 export interface JournalLocation {

@@ -3,7 +3,8 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { quotedName } from '../../../database/accounts.ts';
 import { isAccepted } from '../../../database/server-error.ts';
-import { journalTable, leaseTable } from '../../../database/own-tables.ts';
+import { journalTable } from '../../../database/migration-hold.ts';
+import { leaseTable } from '../../../database/own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
 /** Rows of larger tables are not compared. Writes to them show only in the affected-row count. */

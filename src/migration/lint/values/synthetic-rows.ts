@@ -7,7 +7,8 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { quotedName } from '../../../database/accounts.ts';
 import { refusalNumber } from '../../../database/server-error.ts';
-import { journalTable, leaseTable } from '../../../database/own-tables.ts';
+import { journalTable } from '../../../database/migration-hold.ts';
+import { leaseTable } from '../../../database/own-tables.ts';
 import { membersOf } from '../../record/schema-words.ts';
 
 export interface FillColumn {
