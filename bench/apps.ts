@@ -1,9 +1,9 @@
 /** Measures one Kubernetes controller with 10 and with 100 Apps: when they are created, after its restart, and at rest. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../test/cluster/until.ts';
-import { auditLog, isWrite } from '../test/kubernetes/support/audit.ts';
-import type { TestCluster } from '../test/kubernetes/support/cluster.ts';
-import { CONTROLLER_USER } from '../test/kubernetes/support/controllers.ts';
+import { until } from '../packages/testing/src/until.ts';
+import { auditLog, isWrite } from '../e2e/kubernetes/support/audit.ts';
+import type { TestCluster } from '../e2e/kubernetes/support/cluster.ts';
+import { CONTROLLER_USER } from '../e2e/kubernetes/support/controllers.ts';
 import { appsCluster, LocalController } from './apps-cluster.ts';
 import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';

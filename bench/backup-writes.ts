@@ -3,11 +3,11 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../src/database/connection-url.ts';
-import { sequenceOf } from '../src/database/replication/gtid.ts';
-import { S3Server } from '../test/backup/s3-server.ts';
-import { createShop, filesBelow, inBucket, must, start } from '../test/backup/shop.ts';
-import type { AppFolder } from '../test/support/app-folder.ts';
+import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { sequenceOf } from '../packages/mariadb-ha/src/replication/gtid.ts';
+import { S3Server } from '../packages/backup/test/s3-server.ts';
+import { createShop, filesBelow, inBucket, must, start } from '../packages/backup/test/shop.ts';
+import type { AppFolder } from '../packages/machine/test/app-folder.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { cpuSeconds } from './process-cost.ts';
 

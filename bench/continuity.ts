@@ -4,12 +4,12 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../test/database/command.ts';
-import { MYSQL2, RunningDriver, WORK_TABLE } from '../test/database/drivers/drivers.ts';
-import { killPrimary } from '../test/database/drivers/kill-primary.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { untilRedundant, write } from '../test/support/database-sql.ts';
-import { services } from '../test/support/services.ts';
+import { until } from '../packages/testing/src/command.ts';
+import { MYSQL2, RunningDriver, WORK_TABLE } from '../e2e/machine/drivers/drivers.ts';
+import { killPrimary } from '../e2e/machine/drivers/kill-primary.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { untilRedundant, write } from '../packages/machine/test/database-sql.ts';
+import { services } from '../packages/testing/src/services.ts';
 import type { Bench } from './bench.ts';
 import { TIMES } from './database.ts';
 import { median, spread, type Measurement } from './measurement.ts';

@@ -4,10 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { PORTS } from '../src/platform/kubernetes/objects/names.ts';
-import type { Pod } from '../src/platform/kubernetes/observe/kinds.ts';
-import { startHoldfast } from '../test/kubernetes/support/holdfast.ts';
-import { ReplicatedApp } from '../test/kubernetes/support/replicated-app.ts';
+import { PORTS } from '../packages/kubernetes/src/platform/objects/names.ts';
+import type { Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
+import { startHoldfast } from '../e2e/kubernetes/support/holdfast.ts';
+import { ReplicatedApp } from '../e2e/kubernetes/support/replicated-app.ts';
 import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';
 import { OWN_CLUSTER } from './own-cluster.ts';

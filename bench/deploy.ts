@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { clusterFolder } from '../test/cluster/run-script.ts';
-import { startHoldfast, type Holdfast } from '../test/kubernetes/support/holdfast.ts';
+import { startHoldfast, type Holdfast } from '../e2e/kubernetes/support/holdfast.ts';
 import type { Bench } from './bench.ts';
 import { BASELINES, type Baseline } from './deploy-by-hand.ts';
 import { startShop, type Shop } from './deploy-shop.ts';

@@ -8,10 +8,10 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { controlSocket, stateFolder } from '../src/platform/machine/state/state-folder.ts';
-import type { Status } from '../src/platform/status.ts';
-import { freePort } from '../test/support/free-port.ts';
-import { program } from '../test/support/programs.ts';
+import { controlSocket, stateFolder } from '../packages/machine/src/platform/state/state-folder.ts';
+import type { Status } from '../packages/engine/src/platform/status.ts';
+import { freePort } from '../packages/testing/src/free-port.ts';
+import { program } from '../packages/testing/src/programs.ts';
 import { eventually } from './condition.ts';
 import { findProcesses } from './process-cost.ts';
 

@@ -3,11 +3,11 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { requireProgram } from '../src/base/programs.ts';
-import { haproxyArguments } from '../src/routing/router/config/haproxy-config.ts';
-import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
-import { infoField } from '../src/routing/router/runtime/runtime-replies.ts';
-import { RuntimeSocket } from '../src/base/haproxy/runtime-socket.ts';
+import { requireProgram } from '../packages/base/src/programs.ts';
+import { haproxyArguments } from '../packages/router/src/router/config/haproxy-config.ts';
+import type { RouterSockets } from '../packages/router/src/router/config/router-spec.ts';
+import { infoField } from '../packages/router/src/router/runtime/runtime-replies.ts';
+import { RuntimeSocket } from '../packages/base/src/haproxy/runtime-socket.ts';
 import { eventually } from './condition.ts';
 import { cpuSeconds } from './process-cost.ts';
 

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseConnectionUrl } from '../src/database/connection-url.ts';
-import { ask } from '../test/database/dumps/shop.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { services } from '../test/support/services.ts';
+import { parseConnectionUrl } from '../packages/mariadb/src/connection-url.ts';
+import { ask } from '../e2e/machine/database/dumps/shop.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { services } from '../packages/testing/src/services.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

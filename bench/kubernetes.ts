@@ -1,11 +1,11 @@
 /** Runs the example on its own two-node cluster. It measures an installation and a release under load. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { buildImages } from '../test/kubernetes/support/cluster.ts';
-import { Community, exampleMigrations } from '../test/kubernetes/support/community.ts';
-import { startHoldfast, type Holdfast } from '../test/kubernetes/support/holdfast.ts';
-import { crew, membersSql, startLoad } from '../test/kubernetes/support/members.ts';
-import { loadUnderTags } from '../test/kubernetes/support/more-tags.ts';
+import { buildImages } from '../e2e/kubernetes/support/cluster.ts';
+import { Community, exampleMigrations } from '../e2e/kubernetes/support/community.ts';
+import { startHoldfast, type Holdfast } from '../e2e/kubernetes/support/holdfast.ts';
+import { crew, membersSql, startLoad } from '../e2e/kubernetes/support/members.ts';
+import { loadUnderTags } from '../e2e/kubernetes/support/more-tags.ts';
 import type { Bench } from './bench.ts';
 import { timeToFirstLogin } from './first-login.ts';
 import { median, spread, type Measurement } from './measurement.ts';

@@ -3,9 +3,9 @@
  * share this machine, and are configured as by `up`.
  */
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../src/database/connection-url.ts';
-import { ReplicatedDatabase } from '../test/database/replicated.ts';
-import { LedgerProcesses } from '../test/ledger/ledger-processes.ts';
+import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { ReplicatedDatabase } from '../packages/mariadb-ha/test/replicated.ts';
+import { LedgerProcesses } from '../packages/ledger/test/ledger-processes.ts';
 import type { Bench } from './bench.ts';
 import { BATCH, makePlainTable, PAYLOAD, plainRate, rateOf } from './ledger-load.ts';
 import { median, spread, type Measurement } from './measurement.ts';

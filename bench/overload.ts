@@ -6,12 +6,12 @@ import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../src/database/connection-url.ts';
-import { FileLeaseStore } from '../src/database/cluster/file-lease-store.ts';
-import { timedQuery } from '../src/database/timed-query.ts';
-import { leaseFolder } from '../src/platform/machine/state/state-folder.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { services } from '../test/support/services.ts';
+import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { FileLeaseStore } from '../packages/mariadb-ha/src/cluster/file-lease-store.ts';
+import { timedQuery } from '../packages/mariadb/src/timed-query.ts';
+import { leaseFolder } from '../packages/machine/src/platform/state/state-folder.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { services } from '../packages/testing/src/services.ts';
 import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';
 

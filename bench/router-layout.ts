@@ -1,6 +1,6 @@
 /** The proxy configurations that the router benchmark compares. Pure. */
-import type { Route } from '../src/routing/options.ts';
-import type { RouterSockets, RouterSpec } from '../src/routing/router/config/router-spec.ts';
+import type { Route } from '../packages/router/src/options.ts';
+import type { RouterSockets, RouterSpec } from '../packages/router/src/router/config/router-spec.ts';
 
 export const HOST = '127.0.0.1';
 /** The user key of the stateful service. */

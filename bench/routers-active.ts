@@ -3,17 +3,17 @@
  * server's watch event until all routers report its epoch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Informer } from '../src/kube/watch/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../src/kube/kube-object.ts';
-import { namesOf } from '../src/platform/kubernetes/objects/names.ts';
-import type { Pod, Secret } from '../src/platform/kubernetes/observe/kinds.ts';
+import { Informer } from '../packages/kube/src/watch/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../packages/kube/src/kube-object.ts';
+import { namesOf } from '../packages/kubernetes/src/platform/objects/names.ts';
+import type { Pod, Secret } from '../packages/kubernetes/src/platform/observe/kinds.ts';
 import {
   routerStates,
   tokenSecret,
   type RouterStates,
-} from '../src/platform/kubernetes/routers/router-states.ts';
-import { decodeTableText } from '../src/routing/router/published-structure.ts';
-import type { Community } from '../test/kubernetes/support/community.ts';
+} from '../packages/kubernetes/src/platform/routers/router-states.ts';
+import { decodeTableText } from '../packages/router/src/router/published-structure.ts';
+import type { Community } from '../e2e/kubernetes/support/community.ts';
 
 const APP = 'community';
 const SERVICE = 'login';

@@ -1,6 +1,6 @@
 /** The proxy configurations that the routing benchmark compares. Pure. */
-import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
-import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
+import { haproxyConfig } from '../packages/router/src/router/config/haproxy-config.ts';
+import type { RouterSockets } from '../packages/router/src/router/config/router-spec.ts';
 import { HOST, USER_HEADER, type PlaneSpec } from './router-layout.ts';
 
 export const SERVICE = 'login';

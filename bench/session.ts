@@ -5,16 +5,16 @@
 import { once } from 'node:events';
 import { Agent, createServer, request, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createSessions, type Sessions } from '../src/session/sessions.ts';
-import { settingsFrom } from '../src/session/settings.ts';
-import { SLOTS } from '../src/protocol/slot.ts';
+import { createSessions, type Sessions } from '../packages/sessions/src/sessions.ts';
+import { settingsFrom } from '../packages/sessions/src/settings.ts';
+import { SLOTS } from '../packages/sessions/src/protocol/slot.ts';
 import {
   encoded,
   nextTable,
   NO_TABLE,
   type TestSeat,
   type TestTable,
-} from '../test/session/support/table.ts';
+} from '../packages/sessions/test/support/table.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

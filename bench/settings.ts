@@ -2,9 +2,9 @@
  * Compares Holdfast's defaults for the redo log and the I/O capacity with MariaDB's, under sysbench's write load. Both
  * run on one server with the same data, whose `database.settings` change between the turns.
  */
-import { AppFolder } from '../test/support/app-folder.ts';
-import { readAll } from '../test/support/database-sql.ts';
-import { services } from '../test/support/services.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { readAll } from '../packages/machine/test/database-sql.ts';
+import { services } from '../packages/testing/src/services.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { sysbench } from './sysbench.ts';

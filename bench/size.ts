@@ -2,13 +2,13 @@
  * Measures what ten times the services or instances cost without running them, and how soon a file past their limits is
  * refused.
  */
-import { MAX_MAP_ENTRIES } from '../src/app/schema/schema-terms.ts';
-import { tableAfterHandoff } from '../src/routing/handoff/after-handoff.ts';
-import { BATCH_LIMITS } from '../src/routing/handoff/batch-size.ts';
-import type { Participant } from '../src/routing/handoff/handoff-state.ts';
-import { nextChange, type HandoffChange } from '../src/routing/handoff/next-change.ts';
-import type { ReplicatedTable } from '../src/routing/handoff/replicated-table.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
+import { MAX_MAP_ENTRIES } from '../packages/spec/src/schema/schema-terms.ts';
+import { tableAfterHandoff } from '../packages/router/src/handoff/after-handoff.ts';
+import { BATCH_LIMITS } from '../packages/router/src/handoff/batch-size.ts';
+import type { Participant } from '../packages/router/src/handoff/handoff-state.ts';
+import { nextChange, type HandoffChange } from '../packages/router/src/handoff/next-change.ts';
+import type { ReplicatedTable } from '../packages/router/src/handoff/replicated-table.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

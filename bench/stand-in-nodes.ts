@@ -3,11 +3,11 @@
  * create and place the pods. This reports them as running, and Jobs as succeeded, without starting a container.
  */
 import type { Server } from 'node:http';
-import type { KubeClient } from '../src/kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../src/kube/kube-object.ts';
-import { Informer } from '../src/kube/watch/informer.ts';
-import { KeyedQueue } from '../src/kube/watch/keyed-queue.ts';
-import type { ConfigMap, Pod } from '../src/platform/kubernetes/observe/kinds.ts';
+import type { KubeClient } from '../packages/kube/src/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../packages/kube/src/kube-object.ts';
+import { Informer } from '../packages/kube/src/watch/informer.ts';
+import { KeyedQueue } from '../packages/kube/src/watch/keyed-queue.ts';
+import type { ConfigMap, Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
 import { serveAs } from './stand-in-pods.ts';
 
 const NODES = ['node1', 'node2'];

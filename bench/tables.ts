@@ -1,10 +1,10 @@
 /** Measures the CPU time of the database's operations with 300 tables, and with ten times as many. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { orUndefined } from '../src/base/or-undefined.ts';
-import { pollUntil } from '../src/base/poll.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { untilRedundant, write } from '../test/support/database-sql.ts';
-import { services } from '../test/support/services.ts';
+import { orUndefined } from '../packages/base/src/or-undefined.ts';
+import { pollUntil } from '../packages/base/src/poll.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { untilRedundant, write } from '../packages/machine/test/database-sql.ts';
+import { services } from '../packages/testing/src/services.ts';
 import type { Bench } from './bench.ts';
 import { format } from './measurement.ts';
 import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';

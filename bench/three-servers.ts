@@ -1,12 +1,12 @@
 /** Starts three database servers: Holdfast's, or stock MariaDB's, which flush every commit and have no agents or proxy. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../src/database/several-servers.ts';
-import { connectionOptions } from '../src/database/connection-url.ts';
-import { startGalera } from '../test/migration/galera.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { adminUrls, untilRedundant } from '../test/support/database-sql.ts';
-import { startMariadb, testAccounts } from '../test/support/mariadb.ts';
-import { services } from '../test/support/services.ts';
+import type { SeveralServers } from '../packages/mariadb/src/several-servers.ts';
+import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { startGalera } from '../packages/migrator/test/galera.ts';
+import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { adminUrls, untilRedundant } from '../packages/machine/test/database-sql.ts';
+import { startMariadb, testAccounts } from '../packages/mariadb-ha/test/mariadb.ts';
+import { services } from '../packages/testing/src/services.ts';
 
 export interface ThreeServers {
   readonly writeUrl: string;

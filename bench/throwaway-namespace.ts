@@ -1,5 +1,5 @@
 /** A namespace whose removal does not wait for its pods to drain, which would take longer than the measurements. */
-import type { Holdfast, TestNamespace } from '../test/kubernetes/support/holdfast.ts';
+import type { Holdfast, TestNamespace } from '../e2e/kubernetes/support/holdfast.ts';
 
 export async function throwawayNamespace(holdfast: Holdfast, name: string): Promise<TestNamespace> {
   const space = await holdfast.namespace(name);

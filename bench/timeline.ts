@@ -1,8 +1,8 @@
 /** Records when the pods of a namespace reach each stage of their start, to show where the time of a deploy goes. */
-import type { KubeClient } from '../src/kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../src/kube/kube-object.ts';
-import { Informer } from '../src/kube/watch/informer.ts';
-import { conditionOf, type Pod } from '../src/platform/kubernetes/observe/kinds.ts';
+import type { KubeClient } from '../packages/kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../packages/kube/src/kube-object.ts';
+import { Informer } from '../packages/kube/src/watch/informer.ts';
+import { conditionOf, type Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
 
 export interface Timeline extends Disposable {
   /** Adds an event, and returns the seconds since the timeline began. */

@@ -1,10 +1,10 @@
 /** The volumes' part of the backup process by itself, for `volumes.ts`. It tells its parent how recent the files are, on request. */
-import { Archive } from '../src/backup/archive/archive.ts';
-import type { LogArchiver } from '../src/backup/archiver/log-archiver.ts';
-import { VolumeKeeper } from '../src/backup/archiver/volume-keeper.ts';
-import type { Installation } from '../src/backup/installation.ts';
-import { openStore } from '../src/backup/store/open-store.ts';
-import { LocalVolume } from '../src/backup/volumes/files/local-volume.ts';
+import { Archive } from '../packages/backup/src/archive/archive.ts';
+import type { LogArchiver } from '../packages/backup/src/archiver/log-archiver.ts';
+import { VolumeKeeper } from '../packages/backup/src/archiver/volume-keeper.ts';
+import type { Installation } from '../packages/backup/src/installation.ts';
+import { openStore } from '../packages/backup/src/store/open-store.ts';
+import { LocalVolume } from '../packages/backup/src/volumes/files/local-volume.ts';
 
 const [root = '', to = '', endpoint = ''] = process.argv.slice(2);
 const settings = { to, endpoint, volumes: [{ name: 'uploads', perInstance: false, stops: [] }] };

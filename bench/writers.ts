@@ -1,9 +1,9 @@
 /** Compares Galera with three writers against one, on rows that no two clients share and on a few that all of them change. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../src/database/connection-url.ts';
-import { errorNumber } from '../src/database/server-error.ts';
-import { asMigrator, begin } from '../test/database/by-topology.ts';
-import { ReplicatedDatabase } from '../test/database/replicated.ts';
+import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { errorNumber } from '../packages/mariadb/src/server-error.ts';
+import { asMigrator, begin } from '../packages/mariadb-ha/test/by-topology.ts';
+import { ReplicatedDatabase } from '../packages/mariadb-ha/test/replicated.ts';
 import type { Bench } from './bench.ts';
 import { median, type Measurement } from './measurement.ts';
 

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
-const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+const source = fileURLToPath(new URL('../packages/cli/src/program.ts', import.meta.url));
 const [major = 0] = process.versions.node.split('.').map(Number);
 const OLDEST_NODE = 26;
 /** A process has loaded its code after this many ms. */

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
-import { buildAssets } from '../src/dashboard/build-assets.ts';
+import { buildAssets } from '../packages/dashboard/src/build-assets.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -39,12 +39,12 @@ export const BUNDLE_OPTIONS = {
 
 /** @param {string} dist */
 export async function bundle(dist) {
-  // The program finds the package's other files from two folders below its root, as `src/base/own-program.ts` does.
+  // The program finds the package's other files from two folders below its root, as `packages/base/src/own-program.ts` does.
   const outdir = join(dist, 'program');
   mkdirSync(outdir, { recursive: true });
   const { metafile } = await esbuild.build({
     ...BUNDLE_OPTIONS,
-    entryPoints: ['src/main.ts'],
+    entryPoints: ['packages/cli/src/program.ts'],
     splitting: true,
     // A process keeps the text of its code, at two bytes per character if a comment has one beyond Latin-1. Names stay,
     // for stack traces.
@@ -55,7 +55,7 @@ export async function bundle(dist) {
     outdir,
   });
   writeFileSync(join(dist, 'main.js'), "import './program/main.js';\n");
-  const assets = await buildAssets(join(root, 'src/dashboard/page'), esbuild.build);
+  const assets = await buildAssets(join(root, 'packages/dashboard/src/page'), esbuild.build);
   writeFileSync(join(outdir, 'assets.json'), JSON.stringify(assets));
   writeFileSync(join(dist, 'LICENSES.txt'), licenses(Object.keys(metafile.inputs)));
 }

@@ -5,12 +5,12 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import { version } from '../src/base/own-build.ts';
+import { version } from '../packages/base/src/own-build.ts';
 import {
   appCustomResourceDefinition,
   clusterFileSchema,
-} from '../src/platform/kubernetes/crd/app-definition.ts';
-import type { FileSchema } from '../src/platform/kubernetes/crd/structural-schema.ts';
+} from '../packages/kubernetes/src/platform/crd/app-definition.ts';
+import type { FileSchema } from '../packages/kubernetes/src/platform/crd/structural-schema.ts';
 
 const BY = 'Written by scripts/charts.ts.';
 

@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { appJsonSchema } from '../src/app/schema/json-schema.ts';
-import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '../src/base/units.ts';
-import { commandLine } from '../src/cli/command-line.ts';
+import { appJsonSchema } from '../packages/spec/src/schema/json-schema.ts';
+import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '../packages/base/src/units.ts';
+import { commandLine } from '../packages/cli/src/command-line.ts';
 import { SECTIONS, type ReferenceSection } from './reference-examples.ts';
 
 interface Schema {

@@ -1,12 +1,12 @@
 /** `npm run screenshots [SECONDS]`: runs the example under load for a while, and photographs its dashboard for the docs. */
 import { fileURLToPath } from 'node:url';
-import { sleep } from '../src/base/sleep.ts';
-import { findUser, show } from '../test/dashboard/browser.ts';
-import { dashboardExample, MEMBERS, startDashboard } from '../test/dashboard/running-example.ts';
-import { openPage } from '../test/example/browser.ts';
-import { killPrimary } from '../test/example/example-folder.ts';
-import { logIn, SessionLoad } from '../test/example/session-load.ts';
-import { crew, PASSWORD } from '../test/kubernetes/support/members.ts';
+import { sleep } from '../packages/base/src/sleep.ts';
+import { findUser, show } from '../packages/dashboard/test/browser.ts';
+import { dashboardExample, MEMBERS, startDashboard } from '../e2e/machine/dashboard/running-example.ts';
+import { openPage } from '../packages/testing/src/browser.ts';
+import { killPrimary } from '../e2e/machine/example/example-folder.ts';
+import { logIn, SessionLoad } from '../e2e/machine/example/session-load.ts';
+import { crew, PASSWORD } from '../e2e/kubernetes/support/members.ts';
 
 const WIDTH = 1_280;
 /** A picture ends below the card that contains `last`. */

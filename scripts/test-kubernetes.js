@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { installPackages, node, root, run } from './set-up.js';
 
-const ALL = ['test/kubernetes', 'test/cluster', 'test/charts'];
+const ALL = ['e2e/kubernetes', 'test/cluster', 'packages/kubernetes/test/charts'];
 
 process.env.HOLDFAST_SOAK = '1';
 installPackages();

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { SECTIONS } from '../scripts/reference-examples.ts';
 import { commandReference, fileReference, referencePages } from '../scripts/reference.ts';
-import { appFromData, parseApp } from '../src/app/parse.ts';
+import { appFromData, parseApp } from '../packages/spec/src/parse.ts';
 
 test('the reference pages match the schema and the command line', () => {
   for (const [file, text] of Object.entries(referencePages())) {

@@ -7,7 +7,7 @@ import {
   shopFile,
   slowCanaryNamesItsStatement,
   type Shop,
-} from '../support/activity.ts';
+} from '../machine/support/activity.ts';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
@@ -21,7 +21,7 @@ describe('the activity of a replicated database on a cluster', () => {
 
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
-    const text = await readFile(new URL('../fixtures/querying.ts', import.meta.url), 'utf8');
+    const text = await readFile(new URL('../../packages/testing/fixtures/querying.ts', import.meta.url), 'utf8');
     await loadWithFile(holdfast.cluster, (await buildImages()).login, 'querying', {
       path: 'app/examples/community/login/main.ts',
       text,

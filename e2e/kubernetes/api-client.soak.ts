@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { Informer } from '../../src/kube/watch/informer.ts';
-import { KubeClient } from '../../src/kube/kube-client.ts';
-import { alreadyExists, isConflict } from '../../src/kube/kube-error.ts';
-import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
-import { until } from '../cluster/until.ts';
+import { Informer } from '../../packages/kube/src/watch/informer.ts';
+import { KubeClient } from '../../packages/kube/src/kube-client.ts';
+import { alreadyExists, isConflict } from '../../packages/kube/src/kube-error.ts';
+import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { kubeconfigConnection } from '../../packages/kube/src/config/kubeconfig.ts';
+import { until } from '../../packages/testing/src/until.ts';
 import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
 
 interface ConfigMap extends KubeObject {

@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
-import { appFromData } from '../../src/app/parse.ts';
-import { renderedObjects } from '../../src/platform/kubernetes/objects/rendered-objects.ts';
-import { IMAGES, podTemplates } from '../simulation/rendered.ts';
-import { valueAt } from '../../src/base/raw-value.ts';
-import type { KubeObject } from '../../src/kube/kube-object.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { ciValues, exampleSpec } from '../charts/ci-values.ts';
-import { HELMS, podIn, program, template } from '../charts/helm.ts';
-import { SCHEMA_LOCATION, writeObjectSchemas } from '../charts/object-schemas.ts';
+import { appFromData } from '../../packages/spec/src/parse.ts';
+import { renderedObjects } from '../../packages/kubernetes/src/platform/objects/rendered-objects.ts';
+import { IMAGES, podTemplates } from '../../packages/kubernetes/test/simulation/rendered.ts';
+import { valueAt } from '../../packages/base/src/raw-value.ts';
+import type { KubeObject } from '../../packages/kube/src/kube-object.ts';
+import type { Status } from '../../packages/engine/src/platform/status.ts';
+import { ciValues, exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
+import { HELMS, podIn, program, template } from '../../packages/kubernetes/test/charts/helm.ts';
+import { SCHEMA_LOCATION, writeObjectSchemas } from '../../packages/kubernetes/test/charts/object-schemas.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
 
 const API_GROUPS = [

@@ -6,11 +6,11 @@ import {
   type Entry,
   type InclusionProof,
   type Receipt,
-} from '../../src/ledger/client/index.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { exampleSpec } from '../charts/ci-values.ts';
-import type { SessionLoad } from '../example/session-load.ts';
+} from '../../packages/ledger/src/client/index.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import type { ConfigMap } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
+import type { SessionLoad } from '../machine/example/session-load.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community } from './support/community.ts';
 import { DATABASE_POD, query } from './support/database-access.ts';

@@ -9,8 +9,8 @@ import {
   type Site,
   abortedRelease,
   exits,
-} from '../canary/releases.ts';
-import { serverCode } from '../canary/visitors.ts';
+} from '../machine/canary/releases.ts';
+import { serverCode } from '../machine/canary/visitors.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 

@@ -1,4 +1,4 @@
-import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
+import { testLifeOnCluster } from './life-cycle/cluster-life.ts';
 
 // The new servers of the topology change need a zone that has no node yet.
 testLifeOnCluster(4, [

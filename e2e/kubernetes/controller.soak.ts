@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import { OWNED_KINDS } from '../../src/platform/kubernetes/cluster-view.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { OWNED_KINDS } from '../../packages/kubernetes/src/platform/cluster-view.ts';
 import {
   conditionOf,
   type Condition,
   type Pod,
   isConditionTrue,
-} from '../../src/platform/kubernetes/observe/kinds.ts';
-import { logIn } from '../example/session-load.ts';
+} from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { logIn } from '../machine/example/session-load.ts';
 import { auditLog, isWrite, type AuditedRequest } from './support/audit.ts';
 import { Community, type Change } from './support/community.ts';
 import { controllers, CONTROLLER_USER, cpuTime, someLeader } from './support/controllers.ts';

@@ -1,8 +1,8 @@
 /** Incidents in the dashboard, on a cluster with Galera. */
 import { test } from 'node:test';
-import type { KubeObject } from '../../src/kube/kube-object.ts';
-import { S3Server } from '../backup/s3-server.ts';
-import { FILES, goThroughIncidents, shopFile } from '../dashboard/incidents.ts';
+import type { KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { S3Server } from '../../packages/backup/test/s3-server.ts';
+import { FILES, goThroughIncidents, shopFile } from '../machine/dashboard/incidents.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { killIn } from './support/pod-processes.ts';

@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { parse } from 'yaml';
-import { toYaml } from '../../src/base/yaml-output.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { clientOutput, tunnel, type TestTunnel } from '../support/declared-accounts.ts';
+import { toYaml } from '../../packages/base/src/yaml-output.ts';
+import { connectionOptions } from '../../packages/mariadb/src/connection-url.ts';
+import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { clientOutput, tunnel, type TestTunnel } from '../machine/support/declared-accounts.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { repository } from '../cluster/run-script.ts';
+import { repository } from '../../test/cluster/run-script.ts';
 import { startDistribution } from './support/distribution.ts';
 import {
   BASE,

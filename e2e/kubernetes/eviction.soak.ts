@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { comparisonStatus } from '../../src/database/verify/comparison-record.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import { comparisonStatus } from '../../packages/mariadb-ha/src/verify/comparison-record.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

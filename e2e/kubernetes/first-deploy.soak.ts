@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { appendFile, cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { version } from '../../src/base/own-build.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { until } from '../cluster/until.ts';
+import { version } from '../../packages/base/src/own-build.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { until } from '../../packages/testing/src/until.ts';
 import type { TestCluster } from './support/cluster.ts';
 import { PASSWORD, startDistribution, USER } from './support/distribution.ts';
 import {

@@ -1,9 +1,9 @@
 /** Runs a framework-style application on a cluster, with its own migration command and a worker. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { version } from '../../src/base/own-build.ts';
-import { until } from '../cluster/until.ts';
-import { AppFolder } from '../support/app-folder.ts';
+import { version } from '../../packages/base/src/own-build.ts';
+import { until } from '../../packages/testing/src/until.ts';
+import { AppFolder } from '../../packages/machine/test/app-folder.ts';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

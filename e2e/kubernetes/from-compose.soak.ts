@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { build } from 'esbuild';
 import { parse } from 'yaml';
-import { buildWordPressImage } from '../cluster/images.ts';
-import { repository } from '../cluster/run-script.ts';
-import { dumpFile } from '../database/dumps/shop.ts';
+import { buildWordPressImage } from '../../test/cluster/images.ts';
+import { repository } from '../../test/cluster/run-script.ts';
+import { dumpFile } from '../machine/database/dumps/shop.ts';
 import { newUser, NODE, runProgram, succeeded, type NewUser } from './support/new-user.ts';
 import { removeNamespace } from './support/remove-namespace.ts';
 

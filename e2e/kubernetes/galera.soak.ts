@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { randomFrom, type Random } from '../support/random.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { PORTS } from '../../packages/kubernetes/src/platform/objects/names.ts';
+import type { Status } from '../../packages/engine/src/platform/status.ts';
+import { randomFrom, type Random } from '../../packages/testing/src/random.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';

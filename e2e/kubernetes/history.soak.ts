@@ -1,16 +1,16 @@
 /** The history, the metrics and the dashboard of an App on a cluster. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../src/client/connect.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { primaryOf } from '../../src/platform/history/status-changes.ts';
-import { assertAccessible, findUser, show, VIEW_NAMES } from '../dashboard/browser.ts';
-import { startDashboard } from '../dashboard/running-example.ts';
-import { openPage } from '../example/browser.ts';
-import { AppFolder } from '../support/app-folder.ts';
+import { connect } from '../../packages/client/src/connect.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { primaryOf } from '../../packages/engine/src/platform/history/status-changes.ts';
+import { assertAccessible, findUser, show, VIEW_NAMES } from '../../packages/dashboard/test/browser.ts';
+import { startDashboard } from '../machine/dashboard/running-example.ts';
+import { openPage } from '../../packages/testing/src/browser.ts';
+import { AppFolder } from '../../packages/machine/test/app-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { BY_HEADER, NOTES, smallApp } from './support/small-app.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+import { PLATFORMS } from '../../packages/cli/src/platforms.ts';
 
 const WITHIN = 90_000;
 

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import { cachedProgram } from '../cluster/programs.ts';
-import { ask } from '../routing/load.ts';
-import { makeCertificate, shownCertificate } from '../support/certificates.ts';
+import { valueAt } from '../../packages/base/src/raw-value.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { cachedProgram } from '../../test/cluster/programs.ts';
+import { ask } from '../../packages/router/test/load.ts';
+import { makeCertificate, shownCertificate } from '../../packages/testing/src/certificates.ts';
 import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NOTES, smallApp } from './support/small-app.ts';

@@ -4,7 +4,7 @@ import { chown, copyFile, mkdir, mkdtempDisposable, symlink, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { clusterFolder, runScript } from '../cluster/run-script.ts';
+import { clusterFolder, runScript } from '../../test/cluster/run-script.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 

@@ -9,10 +9,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../cluster/until.ts';
-import { dumpFile } from '../database/dumps/shop.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { program } from '../support/programs.ts';
+import { until } from '../../packages/testing/src/until.ts';
+import { dumpFile } from '../machine/database/dumps/shop.ts';
+import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { program } from '../../packages/testing/src/programs.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

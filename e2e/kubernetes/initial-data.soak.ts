@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
-import { firstDeploymentImportsOnce, INITIAL_DATA, SCRIPTS } from '../database/initial-data.ts';
+import { firstDeploymentImportsOnce, INITIAL_DATA, SCRIPTS } from '../machine/database/initial-data.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { APP_CHART_IMAGE, startHoldfast, type Holdfast } from './support/holdfast.ts';
 

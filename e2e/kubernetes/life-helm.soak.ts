@@ -1,4 +1,4 @@
-import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
+import { testLifeOnCluster } from './life-cycle/cluster-life.ts';
 
 testLifeOnCluster(5);
 testLifeOnCluster(6);

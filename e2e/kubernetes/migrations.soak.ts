@@ -1,11 +1,11 @@
 /** Migrations on a cluster: by a Job, exactly once whatever ends its pod. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { PaymentLoad } from '../example/payment-load.ts';
-import { logIn, SessionLoad } from '../example/session-load.ts';
-import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../example/version-before.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import type { Job, Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { PaymentLoad } from '../machine/example/payment-load.ts';
+import { logIn, SessionLoad } from '../machine/example/session-load.ts';
+import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../machine/example/version-before.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community, exampleMigrations, type Files, type Change } from './support/community.ts';
 import { connect, query } from './support/database-access.ts';

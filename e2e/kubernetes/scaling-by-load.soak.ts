@@ -1,11 +1,11 @@
 /** On a cluster, too, the number of instances follows users and requests. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { routerStates, tokenSecret } from '../../src/platform/kubernetes/routers/router-states.ts';
-import { until } from '../cluster/until.ts';
-import { askAs } from '../routing/load.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import type { Secret } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { routerStates, tokenSecret } from '../../packages/kubernetes/src/platform/routers/router-states.ts';
+import { until } from '../../packages/testing/src/until.ts';
+import { askAs } from '../../packages/router/test/load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { TestApp } from './support/test-app.ts';
 

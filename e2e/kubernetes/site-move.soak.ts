@@ -1,9 +1,9 @@
 /** Moves an application from a machine to a cluster and back, while a client keeps using the machine's URL. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must, untilBackup } from '../backup/shop.ts';
-import { contentAt, Orders, untilSite } from '../site/sites.ts';
-import { machineAndCluster } from '../site/machine-and-cluster.ts';
+import { must, untilBackup } from '../../packages/backup/test/shop.ts';
+import { contentAt, Orders, untilSite } from '../machine/site/sites.ts';
+import { machineAndCluster } from '../machine/site/machine-and-cluster.ts';
 
 test('no acknowledged row, file or ledger entry is lost on the way to a cluster and back', async (t) => {
   await using resources = new AsyncDisposableStack();

@@ -1,10 +1,10 @@
 /** A single server on a cluster whose volume is lost. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { parseStamp, type DataStamp } from '../../src/database/data-stamp.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { appCondition } from '../../src/platform/kubernetes/observe/readiness.ts';
+import { parseStamp, type DataStamp } from '../../packages/mariadb-ha/src/server/data-stamp.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import type { AppObject, ConfigMap } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { appCondition } from '../../packages/kubernetes/src/platform/observe/readiness.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -1,9 +1,9 @@
 /** Backs volumes up on a cluster, and restores them. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { undoOf } from '../backup/file-server.ts';
-import { S3Server } from '../backup/s3-server.ts';
-import { inBucket } from '../backup/shop.ts';
+import { undoOf } from '../machine/backup/file-server.ts';
+import { S3Server } from '../../packages/backup/test/s3-server.ts';
+import { inBucket } from '../../packages/backup/test/shop.ts';
 import { Blog } from './support/blog.ts';
 import { startHoldfast } from './support/holdfast.ts';
 

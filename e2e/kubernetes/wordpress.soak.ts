@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
-import { buildWordPressImage } from '../cluster/images.ts';
-import { until } from '../cluster/until.ts';
-import { exampleFolder } from '../example/example-folder.ts';
+import { buildWordPressImage } from '../../test/cluster/images.ts';
+import { until } from '../../packages/testing/src/until.ts';
+import { exampleFolder } from '../machine/example/example-folder.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 

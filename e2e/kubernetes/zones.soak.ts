@@ -1,9 +1,9 @@
 /** Nodes in two zones: whichever of them fails as a whole, the other one has every session. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { until } from '../cluster/until.ts';
-import { NoteLoad } from '../handoff/note-load.ts';
+import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { until } from '../../packages/testing/src/until.ts';
+import { NoteLoad } from '../machine/handoff/note-load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';

@@ -5,9 +5,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { version } from '../../src/base/own-build.ts';
-import { resolveBuild } from '../../src/client/kubernetes/deploy/images/build-context.ts';
-import { buildCommand } from '../../src/client/kubernetes/deploy/images/builder.ts';
+import { version } from '../../packages/base/src/own-build.ts';
+import { resolveBuild } from '../../packages/kubernetes/src/client/deploy/images/build-context.ts';
+import { buildCommand } from '../../packages/kubernetes/src/client/deploy/images/builder.ts';
 import {
   CACHE,
   HOME_FILES,
@@ -15,7 +15,7 @@ import {
   NODE,
   runProgram,
   succeeded,
-} from '../kubernetes/support/new-user.ts';
+} from '../../e2e/kubernetes/support/new-user.ts';
 import { cachedProgram } from './programs.ts';
 import { clusterFolder } from './run-script.ts';
 

@@ -12,11 +12,11 @@ import {
   type ImageArchives,
   type ReleaseArchives,
   type TestCluster,
-} from '../kubernetes/support/cluster.ts';
+} from '../../e2e/kubernetes/support/cluster.ts';
 import { namespace, pod } from './manifests.ts';
 import { clusterFolder } from './run-script.ts';
 import { kernelSettings, tracesOf } from './traces.ts';
-import { until } from './until.ts';
+import { until } from '../../packages/testing/src/until.ts';
 
 const NAME = 'hftest';
 const FOLDER = '/run/holdfast-hftest';

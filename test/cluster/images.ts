@@ -40,7 +40,7 @@ const SOURCES = [
   'images',
   'examples/community',
   'test/cluster',
-  'test/session/fixtures/notes.ts',
+  'packages/sessions/test/fixtures/notes.ts',
   'package.json',
   'package-lock.json',
   'tsconfig.json',

@@ -1,9 +1,9 @@
 /** The tests on a cloud rely on `kill-node` to be a power cut for the node's disks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildImages, startCluster } from '../kubernetes/support/cluster.ts';
+import { buildImages, startCluster } from '../../e2e/kubernetes/support/cluster.ts';
 import { claim, namespace, pod } from './manifests.ts';
-import { until } from './until.ts';
+import { until } from '../../packages/testing/src/until.ts';
 
 const WITHIN = 240_000;
 

@@ -29,7 +29,7 @@ function circleIn(sources: ReadonlyMap<string, string>): string[] {
 
 test('no source file is part of an import cycle', () => {
   const files = globSync('src/**/*.ts');
-  assert.ok(files.includes('src/main.ts'));
+  assert.ok(files.includes('packages/cli/src/program.ts'));
   assert.deepEqual(circleIn(new Map(files.map((file) => [file, readFileSync(file, 'utf8')]))), []);
 });
 

@@ -1,12 +1,12 @@
 /** Installs, downloads and compiles what test files need, before the first of them starts. */
 import { join } from 'node:path';
 import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
-import { fetchDrivers } from '../database/drivers/drivers.ts';
-import { clientTestProgram } from '../database/proxy/client-test-program.ts';
+import { fetchDrivers } from '../../e2e/machine/drivers/drivers.ts';
+import { clientTestProgram } from '../../packages/sql-proxy/test/client-test-program.ts';
 import { fetchPrograms } from '../cluster/programs.ts';
-import { queuePackages } from '../example/downloads.ts';
-import { fetchPrometheus } from '../metrics/prometheus.ts';
-import { debian13, secondMariadb } from '../support/second-mariadb.ts';
+import { queuePackages } from '../../e2e/machine/example/downloads.ts';
+import { fetchPrometheus } from '../../packages/kubernetes/test/prometheus.ts';
+import { debian13, secondMariadb } from '../../packages/testing/src/second-mariadb.ts';
 import { compile } from './compiled.ts';
 import { downloadsOf, type Downloads } from './downloads.ts';
 import { textOf } from './records.ts';
@@ -16,7 +16,7 @@ import { needOfAll } from './test-files.ts';
 /** Installs Debian's programs. Even unit tests run some of them, so this precedes every test. */
 export function installFor(files: readonly string[]): void {
   installPrograms(true, downloadsFor(files).calls('secondMariadb'));
-  if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
+  if (files.includes('e2e/machine/operations/import-wordpress.soak.ts')) installWordpress();
 }
 
 /**
@@ -36,7 +36,7 @@ export async function prepare(
     compile(root),
     makeServerData(root, signal),
     calls('secondMariadb') && secondMariadb(),
-    (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
+    (calls('newerMariadb') || files.includes('packages/router/test/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
     calls('clientTestProgram') && clientTestProgram(),
     isSoak && calls('allDrivers') && fetchDrivers(),

@@ -7,9 +7,9 @@ export const NEEDS = ['packages', 'programs', 'helm', 'cluster'] as const;
 export type Need = (typeof NEEDS)[number];
 
 const FOLDERS: readonly (readonly [folder: string, need: Need])[] = [
-  ['test/kubernetes/', 'cluster'],
+  ['e2e/kubernetes/', 'cluster'],
   ['test/cluster/', 'cluster'],
-  ['test/charts/', 'helm'],
+  ['packages/kubernetes/test/charts/', 'helm'],
   ['test/runner/', 'packages'],
   ['test/', 'programs'],
 ];
@@ -52,18 +52,18 @@ export function matching(files: readonly string[], parts: readonly string[]): st
  * first five apply heavy load, and the next two start the whole example with two clones and a base backup.
  */
 export const EXCLUSIVE: readonly string[] = [
-  'test/example/thousand-members.soak.ts',
-  'test/handoff/drill.soak.ts',
-  'test/database/server-dependent/busy-donor.soak.ts',
-  'test/database/drivers/drivers.test.ts',
+  'e2e/machine/example/thousand-members.soak.ts',
+  'e2e/machine/handoff/drill.soak.ts',
+  'e2e/machine/server-dependent/busy-donor.soak.ts',
+  'e2e/machine/drivers/drivers.soak.ts',
   // After a freeze, the instances need spare CPU to work off the queued requests before those time out.
-  'test/machine-services/drills.soak.ts',
-  'test/dashboard/example.soak.ts',
-  'test/metrics/scrape.soak.ts',
+  'e2e/machine/services/drills.soak.ts',
+  'e2e/machine/dashboard/example.soak.ts',
+  'e2e/machine/metrics/scrape.soak.ts',
   // These count failed requests or missed deadlines, which a second cluster on the same two cores would cause.
   ...'migrations handoff host-routes canary site-move site-example network-policies drills eviction lost-node control-nodes replication'
     .split(' ')
-    .map((name) => `test/kubernetes/${name}.soak.ts`),
+    .map((name) => `e2e/kubernetes/${name}.soak.ts`),
 ];
 
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */

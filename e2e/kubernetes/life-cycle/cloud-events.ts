@@ -1,9 +1,9 @@
 /** What can happen to an application only on a cloud, where nodes come and go and a disk is attached to one of them. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import type { TestCluster } from '../kubernetes/support/cluster.ts';
-import type { Owner } from './owner.ts';
+import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import type { TestCluster } from '../support/cluster.ts';
+import type { Owner } from '../../machine/life-cycle/owner.ts';
 
 const clusterOf = ({ place }: Owner): TestCluster => place.cluster ?? assert.fail('this needs a cluster');
 const numberOf = (node: string): number => Number(node.replace('node', ''));

@@ -1,11 +1,11 @@
 /**
- * Seeded lives on a cluster, which several files in `test/kubernetes/` share, so that two can run at once. By default the lives together
+ * Seeded lives on a cluster, which several files in `e2e/kubernetes/` share, so that two can run at once. By default the lives together
  * have every event once. To repeat a single life, add the number from its name as HOLDFAST_LIFE.
  */
 import { test } from 'node:test';
-import { randomFrom } from '../support/random.ts';
-import { CLUSTER_APPLICATIONS, nameOf } from './applications.ts';
-import { dealEvents, live, type Life } from './life.ts';
+import { randomFrom } from '../../../packages/testing/src/random.ts';
+import { CLUSTER_APPLICATIONS, nameOf } from '../../machine/life-cycle/applications.ts';
+import { dealEvents, live, type Life } from '../../machine/life-cycle/life.ts';
 
 const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const decks = Number(process.env['HOLDFAST_LIFE_DECKS'] ?? 1);

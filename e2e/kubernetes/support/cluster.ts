@@ -8,16 +8,16 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { ImageArchives } from '../../cluster/images.ts';
-import { cacheFolder, clusterFolder, runScript } from '../../cluster/run-script.ts';
-import { until } from '../../cluster/until.ts';
+import type { ImageArchives } from '../../../test/cluster/images.ts';
+import { cacheFolder, clusterFolder, runScript } from '../../../test/cluster/run-script.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 
 export {
   buildImages,
   buildReleaseImages,
   type ImageArchives,
   type ReleaseArchives,
-} from '../../cluster/images.ts';
+} from '../../../test/cluster/images.ts';
 
 export interface ClusterOptions {
   /** 0 to 9, named `node1` and so on. */

@@ -1,8 +1,8 @@
 /** Finds the leading controller, and injects faults into controllers. Their processes are visible on this machine. */
 import { readFile } from 'node:fs/promises';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
-import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { until } from '../../cluster/until.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
+import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 import { CONTROLLER_NAMESPACE, type Holdfast } from './holdfast.ts';
 import { processesOf } from './pod-processes.ts';
 

@@ -1,8 +1,8 @@
 /** A folder whose commands act on one namespace of the test cluster. */
 import assert from 'node:assert/strict';
-import type { Status } from '../../../src/platform/status.ts';
-import { until } from '../../cluster/until.ts';
-import { AppFolder, type Result } from '../../support/app-folder.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder, type Result } from '../../../packages/machine/test/app-folder.ts';
 import type { Files } from './community.ts';
 import type { Holdfast } from './holdfast.ts';
 import { removeNamespace } from './remove-namespace.ts';

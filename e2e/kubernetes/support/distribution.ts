@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder, runScript } from '../../cluster/run-script.ts';
-import { until } from '../../cluster/until.ts';
+import { cacheFolder, runScript } from '../../../test/cluster/run-script.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 
 export const USER = 'pusher';
 export const PASSWORD = 'push-5eCret';

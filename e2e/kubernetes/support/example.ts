@@ -3,7 +3,7 @@
  * log in. Everything is stopped on disposal, and when a later setup step fails.
  */
 import assert from 'node:assert/strict';
-import type { Finding, SessionLoad } from '../../example/session-load.ts';
+import type { Finding, SessionLoad } from '../../machine/example/session-load.ts';
 import { Community, exampleMigrations, type Change, type Files } from './community.ts';
 import { startHoldfast, type Holdfast } from './holdfast.ts';
 import { logInsWork, membersSql, summary } from './members.ts';

@@ -5,11 +5,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename, dirname, join } from 'node:path';
-import { kubeconfigConnection } from '../../../src/kube/config/kubeconfig.ts';
-import { KubeClient } from '../../../src/kube/kube-client.ts';
-import type { KubeObject } from '../../../src/kube/kube-object.ts';
-import type { Manifest } from '../../../src/platform/kubernetes/objects/manifest.ts';
-import { cacheFolder, repository } from '../../cluster/run-script.ts';
+import { kubeconfigConnection } from '../../../packages/kube/src/config/kubeconfig.ts';
+import { KubeClient } from '../../../packages/kube/src/kube-client.ts';
+import type { KubeObject } from '../../../packages/kube/src/kube-object.ts';
+import type { Manifest } from '../../../packages/kubernetes/src/platform/objects/manifest.ts';
+import { cacheFolder, repository } from '../../../test/cluster/run-script.ts';
 import { buildImages, startCluster, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';
 

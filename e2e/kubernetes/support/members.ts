@@ -1,7 +1,7 @@
 /** Members of the example who log in at little cost, and the load that they make. */
 import assert from 'node:assert/strict';
-import { until } from '../../cluster/until.ts';
-import { SessionLoad, logIn, type Finding, type Session } from '../../example/session-load.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { SessionLoad, logIn, type Finding, type Session } from '../../machine/example/session-load.ts';
 import type { Community } from './community.ts';
 
 export const PASSWORD = 'holdfast';

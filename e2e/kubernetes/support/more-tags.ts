@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { runScript } from '../../cluster/run-script.ts';
+import { runScript } from '../../../test/cluster/run-script.ts';
 import type { TestCluster } from './cluster.ts';
 
 /** The annotation by which containerd names an image of an archive that it imports. */

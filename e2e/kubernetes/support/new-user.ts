@@ -6,9 +6,9 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { version } from '../../../src/base/own-build.ts';
-import { contentHash } from '../../cluster/images.ts';
-import { cacheFolder, clusterFolder, repository } from '../../cluster/run-script.ts';
+import { version } from '../../../packages/base/src/own-build.ts';
+import { contentHash } from '../../../test/cluster/images.ts';
+import { cacheFolder, clusterFolder, repository } from '../../../test/cluster/run-script.ts';
 import { buildImages, startCluster, type ClusterOptions, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';
 

@@ -3,14 +3,14 @@
  * through the routers' Service with new and with kept connections, and through Traefik.
  */
 import assert from 'node:assert/strict';
-import type { CoordinationLease } from '../../../src/kube/election/lease.ts';
-import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
-import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Node, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { cachedProgram } from '../../cluster/programs.ts';
-import { logIn, SessionLoad, type Finding } from '../../example/session-load.ts';
-import { startDaemon } from '../../support/daemon.ts';
-import { freePort } from '../../support/free-port.ts';
+import type { CoordinationLease } from '../../../packages/kube/src/election/lease.ts';
+import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
+import { CONTROLLER_LEASE } from '../../../packages/kubernetes/src/platform/objects/names.ts';
+import { isConditionTrue, type Node, type Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { cachedProgram } from '../../../test/cluster/programs.ts';
+import { logIn, SessionLoad, type Finding } from '../../machine/example/session-load.ts';
+import { startDaemon } from '../../../packages/testing/src/daemon.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
 import { Community } from './community.ts';
 import { DeployedFolder } from './deployed-folder.ts';
 import { migrationsWithMembers } from './example.ts';

@@ -1,12 +1,12 @@
 /** Runs the notes service, which uses session handoff, as an App in its own namespace, with helpers for tests. */
-import { followPodLogs } from '../../../src/client/kubernetes/logs/pod-logs.ts';
-import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
-import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import type { Pod, ConfigMap } from '../../../src/platform/kubernetes/observe/kinds.ts';
-import type { ServiceStatus } from '../../../src/platform/status.ts';
-import { isReplicated } from '../../../src/routing/handoff/replicated-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';
-import { until } from '../../cluster/until.ts';
+import { followPodLogs } from '../../../packages/kubernetes/src/client/logs/pod-logs.ts';
+import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
+import { namesOf, SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
+import type { Pod, ConfigMap } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import type { ServiceStatus } from '../../../packages/engine/src/platform/status.ts';
+import { isReplicated } from '../../../packages/router/src/handoff/replicated-table.ts';
+import { decodeStoredText, TABLE_KEY } from '../../../packages/router/src/router/published-structure.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 import type { Holdfast } from './holdfast.ts';
 import { isReady, TestApp } from './test-app.ts';
 

@@ -1,9 +1,9 @@
 /** Records the most pods and revisions that each service of a namespace has had at once, including pods that are stopping. */
-import type { KubeClient } from '../../../src/kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
-import { Informer } from '../../../src/kube/watch/informer.ts';
-import { ANNOTATIONS, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
+import type { KubeClient } from '../../../packages/kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
+import { Informer } from '../../../packages/kube/src/watch/informer.ts';
+import { ANNOTATIONS, SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
+import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
 
 export interface OverlapWatch extends Disposable {
   readonly most: Readonly<Record<string, { readonly pods: number; readonly revisions: number }>>;

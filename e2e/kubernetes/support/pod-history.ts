@@ -1,8 +1,8 @@
 /** Records every change of an application's pods and Jobs, in the order in which the API server reports them. */
-import { Informer } from '../../../src/kube/watch/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
-import { conditionOf, type Job, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
+import { Informer } from '../../../packages/kube/src/watch/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
+import { conditionOf, type Job, type Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
 import type { Community } from './community.ts';
 
 export type PodChange = 'created' | 'started' | 'ready' | 'leaving' | 'gone';

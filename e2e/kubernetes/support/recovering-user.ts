@@ -7,11 +7,11 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { S3Server } from '../../backup/s3-server.ts';
-import { inBucket } from '../../backup/shop.ts';
-import { repository } from '../../cluster/run-script.ts';
-import { until } from '../../cluster/until.ts';
-import { AppFolder } from '../../support/app-folder.ts';
+import { S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { inBucket } from '../../../packages/backup/test/shop.ts';
+import { repository } from '../../../test/cluster/run-script.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 import { PASSWORD, startDistribution, USER } from './distribution.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded, type NewUser, type Result } from './new-user.ts';
 
@@ -70,7 +70,7 @@ export class RecoveringUser {
   static async start(resources: AsyncDisposableStack): Promise<RecoveringUser> {
     const user = await newUser(resources, 'shop', {});
     const s3 = resources.use(await S3Server.start(user.host.replace(/:.*/, '')));
-    const entryPoints = [join(repository, 'test/backup/wiki-server.ts')];
+    const entryPoints = [join(repository, 'packages/backup/test/wiki-server.ts')];
     const { outputFiles } = await build({ entryPoints, bundle: true, platform: 'node', write: false });
     const files = {
       'server.cjs': outputFiles[0]?.text ?? '',

@@ -9,7 +9,7 @@ import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runScript } from '../../cluster/run-script.ts';
+import { runScript } from '../../../test/cluster/run-script.ts';
 import type { Holdfast } from './holdfast.ts';
 
 /** The nodes speak HTTP with this one port of the machine; see test/cluster/lib/node.sh. */

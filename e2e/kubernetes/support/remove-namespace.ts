@@ -1,4 +1,4 @@
-import { until } from '../../cluster/until.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 import type { TestCluster } from './cluster.ts';
 
 const GONE_WITHIN = 120_000;

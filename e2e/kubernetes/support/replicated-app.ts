@@ -1,20 +1,20 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
 import assert from 'node:assert/strict';
-import { valueAt } from '../../../src/base/raw-value.ts';
-import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
-import { topologyOf, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
-import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
-import { leaseIn } from '../../../src/platform/kubernetes/database/config-map-lease.ts';
-import { PORTS, namesOf } from '../../../src/platform/kubernetes/objects/names.ts';
+import { valueAt } from '../../../packages/base/src/raw-value.ts';
+import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
+import { topologyOf, type DatabaseLease } from '../../../packages/mariadb-ha/src/cluster/lease.ts';
+import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
+import { leaseIn } from '../../../packages/kubernetes/src/platform/database/config-map-lease.ts';
+import { PORTS, namesOf } from '../../../packages/kubernetes/src/platform/objects/names.ts';
 import {
   conditionOf,
   type Condition,
   type ConfigMap,
   type Pod,
   type Secret,
-} from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { until } from '../../cluster/until.ts';
-import { AppFolder } from '../../support/app-folder.ts';
+} from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 import { AddressWriters, clusterResolver } from './address-writers.ts';
 import type { Holdfast } from './holdfast.ts';
 import { onCluster } from './shop-folder.ts';

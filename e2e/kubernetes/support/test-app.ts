@@ -1,18 +1,18 @@
 /** An App in a namespace of its own, and what tests ask of it through the API server. */
-import type { App } from '../../../src/app/model.ts';
-import { appFromData } from '../../../src/app/parse.ts';
-import type { KubeClient } from '../../../src/kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../src/kube/kube-object.ts';
+import type { App } from '../../../packages/spec/src/model.ts';
+import { appFromData } from '../../../packages/spec/src/parse.ts';
+import type { KubeClient } from '../../../packages/kube/src/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../packages/kube/src/kube-object.ts';
 import {
   conditionOf,
   type AppObject,
   type Condition,
   type Pod,
-} from '../../../src/platform/kubernetes/observe/kinds.ts';
-import { SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/state/overrides.ts';
-import type { Status } from '../../../src/platform/status.ts';
-import { until } from '../../cluster/until.ts';
+} from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
+import { restartAnnotations, scaleAnnotations } from '../../../packages/kubernetes/src/platform/state/overrides.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Holdfast, TestNamespace } from './holdfast.ts';
 import { removeNamespace } from './remove-namespace.ts';

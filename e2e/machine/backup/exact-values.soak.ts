@@ -1,10 +1,10 @@
 /** A replay must not invent values: neither through a schema change that depends on the server, nor through other settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BackupStatus } from '../../src/backup/report.ts';
-import { until } from '../database/command.ts';
-import { killNow, type AppFolder } from '../support/app-folder.ts';
-import { membersOf, readAll, untilRedundant, write } from '../support/database-sql.ts';
+import type { BackupStatus } from '../../../packages/backup/src/report.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { membersOf, readAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
 import {
   assertRefused,
   createShop,
@@ -16,7 +16,7 @@ import {
   must,
   order,
   start,
-} from './shop.ts';
+} from '../../../packages/backup/test/shop.ts';
 
 const ADD_TOKEN = 'ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()';
 

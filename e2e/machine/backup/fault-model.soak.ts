@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { continuousLogs } from '../../src/database/backup/binlog-files.ts';
-import { serverPaths } from '../../src/database/server/server-config.ts';
-import { until } from '../database/command.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { write } from '../support/database-sql.ts';
-import { BUCKET, S3Server } from './s3-server.ts';
+import { continuousLogs } from '../../../packages/mariadb-ha/src/backup/binlog-files.ts';
+import { serverPaths } from '../../../packages/mariadb-ha/src/server/server-config.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { write } from '../../../packages/machine/test/database-sql.ts';
+import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
 import {
   assertRefused,
   createShop,
@@ -23,7 +23,7 @@ import {
   order,
   start,
   untilBackup,
-} from './shop.ts';
+} from '../../../packages/backup/test/shop.ts';
 
 const archiveOf = (app: AppFolder): string => join(app.path, '../backups');
 

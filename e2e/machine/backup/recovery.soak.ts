@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tryLock } from '../../src/platform/machine/state/lock.ts';
-import { until } from '../database/command.ts';
-import type { AppFolder, Result } from '../support/app-folder.ts';
-import { write } from '../support/database-sql.ts';
-import { S3Server } from './s3-server.ts';
+import { tryLock } from '../../../packages/machine/src/platform/state/lock.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
+import { write } from '../../../packages/machine/test/database-sql.ts';
+import { S3Server } from '../../../packages/backup/test/s3-server.ts';
 import {
   assertRefused,
   createShop,
@@ -23,7 +23,7 @@ import {
   order,
   start,
   untilBackup,
-} from './shop.ts';
+} from '../../../packages/backup/test/shop.ts';
 
 const FROM = ['restore', '--from', '../backups', '--yes'];
 const WITH_KEY = ['--key', 'key.txt'];

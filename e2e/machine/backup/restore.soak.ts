@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { connect } from '../../src/client/connect.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { write } from '../support/database-sql.ts';
-import { eventually } from '../support/haproxy.ts';
-import { soak } from '../support/soak.ts';
-import { BUCKET, S3Server } from './s3-server.ts';
+import { connect } from '../../../packages/client/src/connect.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { write } from '../../../packages/machine/test/database-sql.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { soak } from '../../../packages/testing/src/soak.ts';
+import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
 import {
   ageKey,
   assertRefused,
@@ -26,9 +26,9 @@ import {
   restoreByHand,
   start,
   untilBackup,
-} from './shop.ts';
-import { isCommandRunning } from '../../src/platform/machine/backup/one-off-commands.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+} from '../../../packages/backup/test/shop.ts';
+import { isCommandRunning } from '../../../packages/machine/src/platform/backup/one-off-commands.ts';
+import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const DROP = 'migrations/V2__drop.sql';
 

@@ -13,11 +13,11 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../database/command.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { write } from '../support/database-sql.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { write } from '../../../packages/machine/test/database-sql.ts';
 import { NumberedWrites } from './numbered-writes.ts';
-import { S3Server } from './s3-server.ts';
+import { S3Server } from '../../../packages/backup/test/s3-server.ts';
 import {
   assertRefused,
   createShop,
@@ -34,7 +34,7 @@ import {
   recover,
   start,
   untilBackup,
-} from './shop.ts';
+} from '../../../packages/backup/test/shop.ts';
 
 const archiveOf = (app: AppFolder): string => join(app.path, '../backups');
 

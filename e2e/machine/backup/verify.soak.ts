@@ -6,16 +6,16 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { createConnection } from 'mysql2/promise';
-import { Archive } from '../../src/backup/archive/archive.ts';
-import { entryName } from '../../src/backup/archive/format.ts';
-import type { BackupStatus } from '../../src/backup/report.ts';
-import { FolderStore } from '../../src/backup/store/folder-store.ts';
-import { EventSplitter, MAGIC } from '../../src/database/backup/binlog-events.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { until } from '../database/command.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { readAll, untilRedundant, write } from '../support/database-sql.ts';
-import { assertRefused, createShop, filesBelow, json, migratorUrl, must, order, start } from './shop.ts';
+import { Archive } from '../../../packages/backup/src/archive/archive.ts';
+import { entryName } from '../../../packages/backup/src/archive/format.ts';
+import type { BackupStatus } from '../../../packages/backup/src/report.ts';
+import { FolderStore } from '../../../packages/backup/src/store/folder-store.ts';
+import { EventSplitter, MAGIC } from '../../../packages/mariadb-ha/src/backup/binlog-events.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { readAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { assertRefused, createShop, filesBelow, json, migratorUrl, must, order, start } from '../../../packages/backup/test/shop.ts';
 
 const VERIFY_MS = 240_000;
 

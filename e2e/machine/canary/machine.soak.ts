@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { badRelease, exits, failedSmokeTest, onMachine, type Site, canaryDrill } from './releases.ts';
 import { untilRollouts, Visitors, WITHIN } from './visitors.ts';
-import { until } from '../cluster/until.ts';
-import { makeCertificate } from '../support/certificates.ts';
-import { killNow } from '../support/app-folder.ts';
-import { ask } from '../routing/load.ts';
-import { controlClient } from '../../src/client/machine/control-client.ts';
-import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
-import { slotsOfShare } from '../../src/protocol/slot.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { makeCertificate } from '../../../packages/testing/src/certificates.ts';
+import { killNow } from '../../../packages/machine/test/app-folder.ts';
+import { ask } from '../../../packages/router/test/load.ts';
+import { controlClient } from '../../../packages/machine/src/client/control-client.ts';
+import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { slotsOfShare } from '../../../packages/sessions/src/protocol/slot.ts';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
   await using site = await onMachine();

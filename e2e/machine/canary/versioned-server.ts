@@ -4,7 +4,7 @@
  */
 import { createServer, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { sessionsFromEnvironment } from '../../src/session/index.ts';
+import { sessionsFromEnvironment } from '../../../packages/sessions/src/index.ts';
 
 const { VERSION: version = '', FAILS = 'Infinity', PORT, HOST } = process.env;
 const script = `/app.${version}.js`;

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { parse, stringify } from 'yaml';
-import { inBucket } from '../backup/shop.ts';
-import type { S3Server } from '../backup/s3-server.ts';
-import { until } from '../cluster/until.ts';
-import { openPage } from '../example/browser.ts';
-import type { AppFolder, Result } from '../support/app-folder.ts';
-import { assertSound, findUser, show } from './browser.ts';
+import { inBucket } from '../../../packages/backup/test/shop.ts';
+import type { S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { openPage } from '../../../packages/testing/src/browser.ts';
+import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
+import { assertSound, findUser, show } from '../../../packages/dashboard/test/browser.ts';
 import { startDashboard } from './running-example.ts';
 
 const WITHIN = 120_000;

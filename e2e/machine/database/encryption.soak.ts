@@ -4,11 +4,11 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
-import { query, succeeds } from '../machine/database.ts';
-import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './command.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../packages/mariadb/src/group-certificate.ts';
+import { query, succeeds } from '../operations/database.ts';
+import { ReplicatedDatabase } from '../../../packages/mariadb-ha/test/replicated.ts';
+import { until } from '../../../packages/testing/src/command.ts';
 import { Wiretap } from './wiretap.ts';
 
 function ask(database: ReplicatedDatabase, id: string, sql: string): Promise<unknown[]> {

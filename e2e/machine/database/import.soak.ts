@@ -8,21 +8,21 @@ import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { UserError } from '../../src/base/errors.ts';
-import { connect } from '../../src/client/connect.ts';
-import { dumpDatabase } from '../../src/client/database/dump.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { importDump, type ImportOptions, type ImportReport } from '../../src/migration/import/import-dump.ts';
-import { SourceDatabase } from '../../src/migration/import/source/source-database.ts';
-import { lockName } from '../../src/database/lock-name.ts';
-import { streamRows } from '../../src/database/stream-rows.ts';
-import { readMigrations } from '../../src/migration/files/source.ts';
-import { runMigrations } from '../../src/migration/run/run.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { UserError } from '../../../packages/base/src/errors.ts';
+import { connect } from '../../../packages/client/src/connect.ts';
+import { dumpDatabase } from '../../../packages/client/src/database/dump.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { importDump, type ImportOptions, type ImportReport } from '../../../packages/migrator/src/import/import-dump.ts';
+import { SourceDatabase } from '../../../packages/migrator/src/import/source/source-database.ts';
+import { lockName } from '../../../packages/mariadb/src/lock-name.ts';
+import { streamRows } from '../../../packages/mariadb/src/stream-rows.ts';
+import { readMigrations } from '../../../packages/migrator/src/files/source.ts';
+import { runMigrations } from '../../../packages/migrator/src/run/run.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../../packages/mariadb-ha/test/mariadb.ts';
 import { ask, assertShop, assertShopSells, dumpFile } from './dumps/shop.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const FILE = `name: app
 services: { web: { run: none } }

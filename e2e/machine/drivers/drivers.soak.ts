@@ -7,12 +7,12 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { AppFolder } from '../../support/app-folder.ts';
-import { adminUrls, membersOf, serverPids, untilRedundant, write } from '../../support/database-sql.ts';
-import { services } from '../../support/services.ts';
-import { inSoak } from '../../support/soak.ts';
-import { query } from '../../machine/database.ts';
-import { until } from '../command.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { adminUrls, membersOf, serverPids, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { inSoak } from '../../../packages/testing/src/soak.ts';
+import { query } from '../operations/database.ts';
+import { until } from '../../../packages/testing/src/command.ts';
 import { killPrimary } from './kill-primary.ts';
 import { allDrivers, MYSQL2, RunningDriver, WORK_TABLE, WORKERS } from './drivers.ts';
 

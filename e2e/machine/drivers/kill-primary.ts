@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { query } from '../../machine/database.ts';
-import type { AppFolder } from '../../support/app-folder.ts';
-import { adminUrls } from '../../support/database-sql.ts';
+import { query } from '../operations/database.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { adminUrls } from '../../../packages/machine/test/database-sql.ts';
 
 export async function killPrimary(app: AppFolder): Promise<void> {
   const [url = ''] = await adminUrls(app);

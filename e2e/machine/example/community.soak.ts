@@ -3,11 +3,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Entry } from '../../src/ledger/entry.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
+import type { Entry } from '../../../packages/ledger/src/entry.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
 import { exampleApp } from './example-app.ts';
 import { logIn } from './session-load.ts';
 

@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { shortDigest } from '../../src/base/digest.ts';
-import { cached } from '../support/second-mariadb.ts';
+import { shortDigest } from '../../../packages/base/src/digest.ts';
+import { cached } from '../../../packages/testing/src/second-mariadb.ts';
 
 const run = promisify(execFile);
 
 /** Returns the `node_modules` of examples/queue. */
 export async function queuePackages(): Promise<string> {
-  const manifest = await readFile(new URL('../../examples/queue/package.json', import.meta.url), 'utf8');
+  const manifest = await readFile(new URL('../../../examples/queue/package.json', import.meta.url), 'utf8');
   const folder = cached(`queue-${shortDigest(manifest)}`);
   if (!existsSync(join(folder, 'node_modules', '.package-lock.json'))) {
     await mkdir(folder, { recursive: true });

@@ -2,9 +2,9 @@
 import { cp, readFile, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { AppFolder } from '../support/app-folder.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 
-const example = fileURLToPath(new URL('../../examples/community', import.meta.url));
+const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
 const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
 /** Text of the example's file and what stands there instead. */

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { repository } from '../cluster/run-script.ts';
-import { until } from '../cluster/until.ts';
-import { AppFolder, killNow, type AppFolderOptions } from '../support/app-folder.ts';
+import { repository } from '../../../test/cluster/run-script.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder, killNow, type AppFolderOptions } from '../../../packages/machine/test/app-folder.ts';
 
 export async function exampleFolder(name: string, options: AppFolderOptions = {}): Promise<AppFolder> {
   const folder = join(repository, 'examples', name);

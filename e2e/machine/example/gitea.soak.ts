@@ -6,9 +6,9 @@ import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { until } from '../cluster/until.ts';
-import { freePort } from '../support/free-port.ts';
-import { cachedProgram } from '../cluster/programs.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { cachedProgram } from '../../../test/cluster/programs.ts';
 import { exampleFolder, killPrimary } from './example-folder.ts';
 
 const run = promisify(execFile);

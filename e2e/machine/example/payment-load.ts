@@ -3,9 +3,9 @@
  * text, which every instance of either version must return.
  */
 import { Pool } from 'undici';
-import type { Transfer } from '../../examples/community/community/transfers.ts';
+import type { Transfer } from '../../../examples/community/community/transfers.ts';
 import type { Session } from './session-load.ts';
-import { LoadLoop } from '../support/load-loop.ts';
+import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
 
 /** A response that takes longer than this counts as failed, in ms. */
 const ANSWER_TIMEOUT = 15_000;

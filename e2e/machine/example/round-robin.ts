@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../support/free-port.ts';
-import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../../../packages/router/test/haproxy.ts';
 
 export interface RoundRobin extends AsyncDisposable {
   readonly url: string;

@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { controlClient } from '../../src/client/machine/control-client.ts';
-import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
-import type { InstanceStatus, Status } from '../../src/platform/status.ts';
-import { until } from '../cluster/until.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
+import { controlClient } from '../../../packages/machine/src/client/control-client.ts';
+import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import type { InstanceStatus, Status } from '../../../packages/engine/src/platform/status.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
 import { exampleApp } from './example-app.ts';
 import { roundRobin } from './round-robin.ts';
 import { logIn, SessionLoad, type Finding } from './session-load.ts';

@@ -12,7 +12,7 @@ export const RELEASE_FILES = ['V4__purpose.sql', 'V5__old_purposes.sql', 'V6__no
 /** A version between those of both. */
 export const BETWEEN = 'V3.1';
 
-const example = fileURLToPath(new URL('../../examples/community/', import.meta.url));
+const example = fileURLToPath(new URL('../../../examples/community/', import.meta.url));
 
 /** Both texts of the changed code. @throws when nothing in it has the new name any more */
 export async function codeOfBoth(): Promise<{ readonly before: string; readonly after: string }> {

@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { statusWhen } from '../machine-services/support.ts';
-import { eventually } from '../support/haproxy.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
 import { wasTurnedAway } from './note-load.ts';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad, type Scene } from './notes-app.ts';
 

@@ -5,10 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Explanation } from '../../src/routing/explain.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import { eventually } from '../support/haproxy.ts';
-import { inSoak, soak } from '../support/soak.ts';
+import type { Explanation } from '../../../packages/router/src/explain.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { inSoak, soak } from '../../../packages/testing/src/soak.ts';
 import { hasWaitedInVain, wasTurnedAway, type Failure } from './note-load.ts';
 import {
   assertNothingLost,

@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../../src/platform/status.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad } from './notes-app.ts';
 
 const CUTS = Number(process.env['HOLDFAST_CUTS'] ?? 2);

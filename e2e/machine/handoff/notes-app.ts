@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Status } from '../../src/platform/status.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import { runTwice } from '../session/support/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { Looks } from '../support/looks.ts';
-import { fixture } from '../support/programs.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { runTwice } from '../../../packages/sessions/test/support/load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { Looks } from '../../../packages/testing/src/looks.ts';
+import { fixture } from '../../../packages/testing/src/programs.ts';
 import { NoteLoad } from './note-load.ts';
 
 /** This is longer than any think time plus the longest outage. */
@@ -18,7 +18,7 @@ export interface SceneOptions {
   /** The think time between two requests of a user, in ms. */
   readonly think: number;
   readonly handoff?: boolean;
-  /** A fixture file from `test/session`. The default is the one without faults. */
+  /** A fixture file from `packages/sessions/test`. The default is the one without faults. */
   readonly service?: string;
   /** The service's environment. */
   readonly env?: Readonly<Record<string, string>>;

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { appFromData } from '../../src/app/parse.ts';
-import { appJsonSchema } from '../../src/app/schema/json-schema.ts';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { program } from '../support/programs.ts';
-import { randomFrom } from '../support/random.ts';
+import { appFromData } from '../../../packages/spec/src/parse.ts';
+import { appJsonSchema } from '../../../packages/spec/src/schema/json-schema.ts';
+import { valueAt } from '../../../packages/base/src/raw-value.ts';
+import { program } from '../../../packages/testing/src/programs.ts';
+import { randomFrom } from '../../../packages/testing/src/random.ts';
 import { adviceIn, followAdvice } from './advice.ts';
 import { APPLICATIONS, CLUSTER_APPLICATIONS, FEATURES, fileOf, type Application } from './applications.ts';
 import { canHappen, EVENTS } from './events.ts';

@@ -4,8 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { repository } from '../cluster/run-script.ts';
-import { alerts, promtool, RULES_FILE } from './prometheus.ts';
+import { repository } from '../../../test/cluster/run-script.ts';
+import { alerts, promtool, RULES_FILE } from '../../../packages/kubernetes/test/prometheus.ts';
 
 type Series = Readonly<Record<string, string>>;
 

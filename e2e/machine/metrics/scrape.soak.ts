@@ -4,14 +4,14 @@ import { spawn } from 'node:child_process';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { repository } from '../cluster/run-script.ts';
-import { until } from '../cluster/until.ts';
+import { repository } from '../../../test/cluster/run-script.ts';
+import { until } from '../../../packages/testing/src/until.ts';
 import { exampleApp } from '../example/example-app.ts';
 import { killPrimary } from '../example/example-folder.ts';
-import { Shop } from '../routing-cluster/shop.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { freePort } from '../support/free-port.ts';
-import { alerts, dashboardQueries, prometheusProgram, promtool, RULES_FILE } from './prometheus.ts';
+import { Shop } from '../../../packages/kubernetes/test/router/shop.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { alerts, dashboardQueries, prometheusProgram, promtool, RULES_FILE } from '../../../packages/kubernetes/test/prometheus.ts';
 
 interface ScrapeJob {
   readonly authorization: { readonly credentials_file: string };

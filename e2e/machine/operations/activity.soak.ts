@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { until } from '../database/command.ts';
+import { until } from '../../../packages/testing/src/command.ts';
 import {
   blockerIsShownAndEnded,
   droppedIndexIsTraced,
@@ -10,10 +10,10 @@ import {
   slowCanaryNamesItsStatement,
   type Shop,
 } from '../support/activity.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { untilRedundant } from '../support/database-sql.ts';
-import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { soak } from '../../../packages/testing/src/soak.ts';
 import { urlOf } from './database.ts';
 
 const PROCESS = { run: services.querying, command: services.querying };

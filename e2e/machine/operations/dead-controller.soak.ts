@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { identify } from '../../src/base/process-identity.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { identify } from '../../../packages/base/src/process-identity.ts';
 
 const file = `name: app
 services:

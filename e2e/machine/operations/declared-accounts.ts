@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { membersOf, readAll, untilAll, untilRedundant, write } from '../support/database-sql.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { membersOf, readAll, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
 import { clientOutput, tunnel } from '../support/declared-accounts.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const ANALYST = 'analyst: { access: read, timeLimit: 1s }, ';
 

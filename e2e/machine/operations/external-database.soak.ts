@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import type { RowDataPacket } from 'mysql2';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { services } from '../support/services.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { startMariadb, type TestServer } from '../../../packages/mariadb-ha/test/mariadb.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const file = `name: app
 services:

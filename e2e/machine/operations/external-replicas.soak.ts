@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { testAccounts } from '../support/mariadb.ts';
-import { startReplicated, type ReplicatedServers } from '../support/replicated-mariadb.ts';
-import { services } from '../support/services.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { testAccounts } from '../../../packages/mariadb-ha/test/mariadb.ts';
+import { startReplicated, type ReplicatedServers } from '../../../packages/mariadb-ha/test/replicated-mariadb.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const file = `name: app
 services: { pages: { run: "${services.counter}" } }

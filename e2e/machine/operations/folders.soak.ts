@@ -4,10 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { callAll, connectToDatabase } from './support.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { callAll, connectToDatabase } from '../../../packages/machine/test/running-app.ts';
 
 const file = `name: app
 services:

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { withTemporaryServer } from '../../src/database/server/temporary-server.ts';
-import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
-import { until } from '../database/command.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { membersOf, untilRedundant, write } from '../support/database-sql.ts';
-import { services } from '../support/services.ts';
+import { withTemporaryServer } from '../../../packages/mariadb/src/server/temporary-server.ts';
+import { memberFolder } from '../../../packages/machine/src/platform/database/member-processes.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { membersOf, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { urlOf } from './database.ts';
 
 /** Reads a copy, so that the next start finds the data as `down` has left it. */

@@ -8,13 +8,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
-import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
-import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
-import { assertOrderAndTime } from '../database/order-and-time.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { isAlive, type ProcessIdentity } from '../../../packages/base/src/process-identity.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../packages/mariadb/src/group-certificate.ts';
+import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { assertOrderAndTime } from '../../../packages/mariadb-ha/test/order-and-time.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { primaryOf, query, succeeds, urlOf } from './database.ts';
 
 const file = (topology: string): string => `name: shop

@@ -1,14 +1,14 @@
 /** Freezes and kills Holdfast's own processes on a machine, and checks that each is noticed and replaced. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { identify, isAlive } from '../../src/base/process-identity.ts';
-import { PROCESSES, type ProcessOn } from '../../src/platform/components.ts';
-import { processNameOf } from '../../src/platform/machine/processes/process-probes.ts';
-import { readRecords } from '../../src/platform/machine/processes/process-record.ts';
-import { until } from '../cluster/until.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import type { WebhookReceiver } from '../support/webhook-receiver.ts';
+import { identify, isAlive } from '../../../packages/base/src/process-identity.ts';
+import { PROCESSES, type ProcessOn } from '../../../packages/engine/src/platform/components.ts';
+import { processNameOf } from '../../../packages/machine/src/platform/processes/process-probes.ts';
+import { readRecords } from '../../../packages/machine/src/platform/processes/process-record.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import type { WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
 import { query, succeeds, urlOf } from './database.ts';
 
 export type MachineProcess = ProcessOn<'machine'>;

@@ -1,13 +1,13 @@
 /** The controller on a machine records the history before anybody asks for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../src/client/connect.ts';
-import type { TimelineEvent } from '../../src/platform/history.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { callAll } from './support.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+import { connect } from '../../../packages/client/src/connect.ts';
+import type { TimelineEvent } from '../../../packages/engine/src/platform/history.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { callAll } from '../../../packages/machine/test/running-app.ts';
+import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const FILE = `name: shop
 services:

@@ -4,7 +4,7 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ask, dumpFile } from '../database/dumps/shop.ts';
-import { AppFolder } from '../support/app-folder.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 
 const ROOT = 'wordpress';
 const FILE = `name: blog

@@ -6,14 +6,14 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { syncTablePrivileges } from '../../src/database/sync-table-privileges.ts';
-import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
-import type { Entry, Receipt } from '../../src/ledger/entry.ts';
-import { ledgerTables } from '../../src/database/ledger-tables.ts';
-import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { program } from '../support/programs.ts';
-import { services } from '../support/services.ts';
+import { syncTablePrivileges } from '../../../packages/mariadb/src/sync-table-privileges.ts';
+import { parseCheckpoint } from '../../../packages/ledger/src/checkpoint.ts';
+import type { Entry, Receipt } from '../../../packages/ledger/src/entry.ts';
+import { ledgerTables } from '../../../packages/mariadb/src/ledger-tables.ts';
+import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { program } from '../../../packages/testing/src/programs.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const YAML = `
 name: app

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
-import { BUCKET, S3Server } from '../backup/s3-server.ts';
-import { until } from '../cluster/until.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import { URL_SECRET, WebhookReceiver } from '../support/webhook-receiver.ts';
+import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { URL_SECRET, WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 400_000;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { until } from '../cluster/until.ts';
-import type { Result } from '../support/app-folder.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import type { Result } from '../../../packages/machine/test/app-folder.ts';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 120_000;

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { identityFile } from '../../src/platform/machine/state/state-folder.ts';
-import { assertOrderAndTime } from '../database/order-and-time.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { assertOrderAndTime } from '../../../packages/mariadb-ha/test/order-and-time.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { isSafe, primaryOf, query, succeeds, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
-import { parseConnectionUrl } from '../../src/database/connection-url.ts';
-import { AddressWriters, NUMERIC_HOSTS } from '../kubernetes/support/address-writers.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { untilRedundant } from '../support/database-sql.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
+import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
+import { AddressWriters, NUMERIC_HOSTS } from '../../kubernetes/support/address-writers.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { isSafe, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

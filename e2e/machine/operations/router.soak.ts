@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readRecords, ROUTER } from '../../src/platform/machine/processes/process-record.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
-import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { makeCertificate, shownCertificate, type TestCertificate } from '../support/certificates.ts';
-import { eventually, HOST } from '../support/haproxy.ts';
-import { Http2Load } from '../support/http2-load.ts';
-import { services } from '../support/services.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import { ask, askAs } from '../routing/load.ts';
-import type { Counted } from './support.ts';
+import { readRecords, ROUTER } from '../../../packages/machine/src/platform/processes/process-record.ts';
+import type { Status } from '../../../packages/engine/src/platform/status.ts';
+import { HaproxyRouter } from '../../../packages/router/src/router/runtime/haproxy-router.ts';
+import { RuntimeSocket } from '../../../packages/base/src/haproxy/runtime-socket.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { makeCertificate, shownCertificate, type TestCertificate } from '../../../packages/testing/src/certificates.ts';
+import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
+import { Http2Load } from '../../../packages/testing/src/http2-load.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { ask, askAs } from '../../../packages/router/test/load.ts';
+import type { Counted } from '../../../packages/machine/test/running-app.ts';
 
 const counter = `name: app
 services:

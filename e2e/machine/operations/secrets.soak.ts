@@ -4,8 +4,8 @@ import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AppFolder } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const file = `name: app
 services:

@@ -1,9 +1,9 @@
 /** Tests shutdown: signals to `up` in the foreground, services that resist, and process trees. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder, type Running } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { quoted, services } from '../support/services.ts';
+import { AppFolder, type Running } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { quoted, services } from '../../../packages/testing/src/services.ts';
 
 const file = `name: app
 services:

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { until } from '../database/command.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { untilRedundant, write } from '../support/database-sql.ts';
-import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { soak } from '../../../packages/testing/src/soak.ts';
 import { query, succeeds, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

@@ -1,9 +1,9 @@
 /** `up` refuses a topology that the tables rule out, and nothing restarts for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const FILE = `name: shop
 services:

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { test } from 'node:test';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually, HOST } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import { ask } from '../routing/load.ts';
-import { callAll } from './support.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { ask } from '../../../packages/router/test/load.ts';
+import { callAll } from '../../../packages/machine/test/running-app.ts';
 
 const file = (port: number): string => `name: app
 services:

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { probeDatabase } from '../../src/database/probe.ts';
-import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { probeDatabase } from '../../../packages/mariadb/src/probe.ts';
+import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
+import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { isSafe, primaryOf, query, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { controllerBuild } from '../../src/client/machine/control-client.ts';
-import { environmentOf } from '../../src/platform/machine/state/lock-holder.ts';
-import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
-import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { checkOut, copyOfProgram, PREVIOUS } from '../support/released.ts';
-import { services } from '../support/services.ts';
-import { statusWhen } from '../machine-services/support.ts';
-import { callAll, connectToDatabase } from './support.ts';
+import { controllerBuild } from '../../../packages/machine/src/client/control-client.ts';
+import { environmentOf } from '../../../packages/machine/src/platform/state/lock-holder.ts';
+import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { checkOut, copyOfProgram, PREVIOUS } from '../../../packages/testing/src/released.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { callAll, connectToDatabase } from '../../../packages/machine/test/running-app.ts';
 
 const file = `name: app
 services:

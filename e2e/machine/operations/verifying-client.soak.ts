@@ -4,10 +4,10 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { parseConnectionUrl } from '../../src/database/connection-url.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { newerMariadb } from '../support/second-mariadb.ts';
-import { services } from '../support/services.ts';
+import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { newerMariadb } from '../../../packages/testing/src/second-mariadb.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { urlOf } from './database.ts';
 
 test("MariaDB 11.8's client connects with its defaults through the SQL proxy, and not without it", async () => {

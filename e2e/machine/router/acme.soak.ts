@@ -5,14 +5,14 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
-import { AppFolder } from '../support/app-folder.ts';
-import { makeCertificate, shownCertificate } from '../support/certificates.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually, HOST } from '../support/haproxy.ts';
-import { Http2Load } from '../support/http2-load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { makeCertificate, shownCertificate } from '../../../packages/testing/src/certificates.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
+import { Http2Load } from '../../../packages/testing/src/http2-load.ts';
 import { startPebble, type Pebble } from '../support/pebble.ts';
-import { services } from '../support/services.ts';
-import { ask } from './load.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { ask } from '../../../packages/router/test/load.ts';
 
 function blog(pebble: Pebble, port: number): Promise<AppFolder> {
   const yaml = `name: app

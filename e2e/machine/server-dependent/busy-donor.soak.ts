@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createShop, must, order, start } from '../../backup/shop.ts';
-import { membersOf, untilRedundant, write } from '../../support/database-sql.ts';
+import { createShop, must, order, start } from '../../../packages/backup/test/shop.ts';
+import { membersOf, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
 
 const BACKUPS = 6;
 /** The first one fails on every server. */

@@ -1,10 +1,10 @@
 /** `drill divergence` on a machine: it finds the changed row, and leaves nothing behind however it ends. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createShop, json, must, order, start } from '../../backup/shop.ts';
-import type { AppFolder } from '../../support/app-folder.ts';
-import { readAll, untilAll, untilRedundant } from '../../support/database-sql.ts';
-import { until } from '../command.ts';
+import { createShop, json, must, order, start } from '../../../packages/backup/test/shop.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { readAll, untilAll, untilRedundant } from '../../../packages/machine/test/database-sql.ts';
+import { until } from '../../../packages/testing/src/command.ts';
 
 const SCHEMAS = "SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'holdfast_drill'";
 

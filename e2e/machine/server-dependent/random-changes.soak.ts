@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { pollUntil } from '../../../src/base/poll.ts';
-import { connectionOptions } from '../../../src/database/connection-url.ts';
-import { createShop, mark, must, start } from '../../backup/shop.ts';
-import { countOf } from '../../migration/counts.ts';
-import type { AppFolder } from '../../support/app-folder.ts';
-import { adminUrls, untilRedundant, write } from '../../support/database-sql.ts';
-import { differingTables, independentDump, type Dump } from '../../support/independent-dump.ts';
-import { randomFrom } from '../../support/random.ts';
+import { pollUntil } from '../../../packages/base/src/poll.ts';
+import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { createShop, mark, must, start } from '../../../packages/backup/test/shop.ts';
+import { countOf } from '../../../packages/migrator/test/counts.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { adminUrls, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { differingTables, independentDump, type Dump } from '../support/independent-dump.ts';
+import { randomFrom } from '../../../packages/testing/src/random.ts';
 import { RandomStatements, type Step } from './random-statements.ts';
 
 const SEED = countOf('SEED', 1);

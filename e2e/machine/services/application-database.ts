@@ -1,9 +1,9 @@
 /** Queries the database of an application that runs on this machine. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { migratorUser } from '../../src/database/accounts.ts';
-import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { generatedSecret } from '../../src/platform/machine/state/secret-store.ts';
-import type { AppFolder } from '../support/app-folder.ts';
+import { migratorUser } from '../../../packages/mariadb/src/accounts.ts';
+import { connectionOptions, connectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
+import { generatedSecret } from '../../../packages/machine/src/platform/state/secret-store.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 
 /** What the query finds, as the migrator may see it. */
 export async function query(app: AppFolder, sql: string): Promise<RowDataPacket[]> {

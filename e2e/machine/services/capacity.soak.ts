@@ -8,21 +8,21 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
-import { loadApp } from '../../src/app/load.ts';
-import { describeLimit } from '../../src/capacity/limit/limit.ts';
-import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
-import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
-import { testedApplication, type TestedApplication } from '../../src/load/machine/tested-application.ts';
-import { withLoad } from '../../src/capacity/machine/measure.ts';
-import { loadPodCalls } from '../../src/daemon/load/calls.ts';
-import type { Target } from '../../src/client/app-client.ts';
-import { connectMachine } from '../../src/client/machine/machine-client.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { slowDisk } from '../support/slow-disk.ts';
+import { loadApp } from '../../../packages/spec/src/load.ts';
+import { describeLimit } from '../../../packages/drills/src/capacity/limit/limit.ts';
+import { nameLimit } from '../../../packages/drills/src/capacity/limit/name-limit.ts';
+import { parseScenario } from '../../../packages/drills/src/load/scenario/parse-scenario.ts';
+import { testedApplication, type TestedApplication } from '../../../packages/drills/src/load/machine/tested-application.ts';
+import { withLoad } from '../../../packages/drills/src/capacity/machine/measure.ts';
+import { loadPodCalls } from '../../../packages/drills/src/load/daemon/calls.ts';
+import type { Target } from '../../../packages/client/src/app-client.ts';
+import { connectMachine } from '../../../packages/machine/src/client/machine-client.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { slowDisk } from '../../../packages/testing/src/slow-disk.ts';
 import { query } from './application-database.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const APP = `name: shop
 testing: true

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { askAs } from '../routing/load.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { pidChanges, serviceOf, statusWhen } from './support.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { askAs } from '../../../packages/router/test/load.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { pidChanges, serviceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const APP = `name: app
 services:

@@ -7,12 +7,12 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { askAs } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { askAs } from '../../../packages/router/test/load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 import { query } from './application-database.ts';
-import { pidChanges, statusWhen } from './support.ts';
+import { pidChanges, statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const SHOP = `name: shop
 services:

@@ -1,9 +1,9 @@
 /** An Express application keeps its users by one line: the store of express-session. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import { instanceOf, statusWhen } from './support.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { instanceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const YAML = `name: shop
 services:

@@ -1,11 +1,11 @@
 /** A migration that can't be applied holds new code back and leaves what runs alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { askAs } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { instanceOf, pidChanges, statusWhen } from './support.ts';
+import { askAs } from '../../../packages/router/test/load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { instanceOf, pidChanges, statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const SHOP = `name: shop
 services:

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { importVolume } from '../../src/client/volumes/transfer.ts';
-import { END_MARKER, IMPORT_SCRIPT } from '../../src/client/volumes/volume-scripts.ts';
-import { until } from '../cluster/until.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { channel, ECHO_COMMAND, echoCall } from '../support/http2-service.ts';
+import { importVolume } from '../../../packages/client/src/volumes/transfer.ts';
+import { END_MARKER, IMPORT_SCRIPT } from '../../../packages/client/src/volumes/volume-scripts.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { channel, ECHO_COMMAND, echoCall } from '../../../packages/testing/src/http2-service.ts';
 import { checkTransfers } from '../support/volume-transfers.ts';
-import { PLATFORMS } from '../../src/cli/platforms.ts';
+import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 let app: AppFolder;
 

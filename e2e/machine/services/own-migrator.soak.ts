@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
-import { until } from '../database/command.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import { untilRedundant } from '../support/database-sql.ts';
-import { soak } from '../support/soak.ts';
+import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
+import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
+import { soak } from '../../../packages/testing/src/soak.ts';
 import { query } from './application-database.ts';
-import { statusWhen } from './support.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const SHOP = `name: shop
 services:

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { statusWhen } from './support.ts';
-import { HOST } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { HOST } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const SHOP = `name: shop
 services:

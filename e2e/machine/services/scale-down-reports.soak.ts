@@ -1,12 +1,12 @@
 /** `scale` reports users who lost their session, and a request that another one has superseded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, Status } from '../../src/platform/status.ts';
-import type { Explanation } from '../../src/routing/explain.ts';
-import { askAs } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import { serviceOf, statusWhen } from './support.ts';
+import type { InstanceStatus, Status } from '../../../packages/engine/src/platform/status.ts';
+import type { Explanation } from '../../../packages/router/src/explain.ts';
+import { askAs } from '../../../packages/router/test/load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { serviceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
 
 const APP = `name: app
 services:

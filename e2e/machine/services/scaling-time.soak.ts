@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
-import { askAs, Load } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { askAs, Load } from '../../../packages/router/test/load.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const LIMITS = {
   requests: 'instances: { min: 1, max: 2, requests: 10 }',

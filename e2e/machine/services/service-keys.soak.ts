@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually } from '../support/haproxy.ts';
-import { reportOf } from '../support/reports.ts';
-import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
+import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { reportOf } from '../../../packages/testing/src/reports.ts';
+import { services } from '../../../packages/testing/src/services.ts';
+import { soak } from '../../../packages/testing/src/soak.ts';
 
 const DIARY = { variable: 'HOLDFAST_VOLUME_DATA' };
 

@@ -5,15 +5,15 @@ import { once } from 'node:events';
 import { mkdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { cachedProgram } from '../cluster/programs.ts';
-import { repository } from '../cluster/run-script.ts';
-import { runProgram, succeeded } from '../kubernetes/support/new-user.ts';
-import { callAll } from '../machine/support.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { keepLog } from '../support/kept-logs.ts';
-import { program } from '../support/programs.ts';
-import { services } from '../support/services.ts';
+import { cachedProgram } from '../../../test/cluster/programs.ts';
+import { repository } from '../../../test/cluster/run-script.ts';
+import { runProgram, succeeded } from '../../kubernetes/support/new-user.ts';
+import { callAll } from '../../../packages/machine/test/running-app.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { keepLog } from '../../../packages/testing/src/kept-logs.ts';
+import { program } from '../../../packages/testing/src/programs.ts';
+import { services } from '../../../packages/testing/src/services.ts';
 
 const FILE = `name: shop
 services:

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { chunkName } from '../../src/backup/volumes/snapshots/snapshot-format.ts';
-import { sha256 } from '../../src/base/digest.ts';
-import { BUCKET, S3Server } from '../backup/s3-server.ts';
-import { assertRefused, filesBelow, idsIn, listing, mark, must, order, start } from '../backup/shop.ts';
-import { until } from '../cluster/until.ts';
-import { killNow, type AppFolder } from '../support/app-folder.ts';
-import { readAll, untilAll, untilRedundant, write } from '../support/database-sql.ts';
-import { InstalledMariadb } from '../support/installed-mariadb.ts';
+import { chunkName } from '../../../packages/backup/src/volumes/snapshots/snapshot-format.ts';
+import { sha256 } from '../../../packages/base/src/digest.ts';
+import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { assertRefused, filesBelow, idsIn, listing, mark, must, order, start } from '../../../packages/backup/test/shop.ts';
+import { until } from '../../../packages/testing/src/until.ts';
+import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { readAll, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { InstalledMariadb } from '../../../packages/testing/src/installed-mariadb.ts';
 import { caughtUp, createSite, FOLLOW, rangeOf, startPrimary, WITHIN } from './sites.ts';
 
 function assertFailed({ code, stdout, stderr }: Awaited<ReturnType<AppFolder['run']>>, cause: RegExp): void {

@@ -1,10 +1,10 @@
 /** A primary site on this machine, and its replica on a cluster. */
 import { readFile } from 'node:fs/promises';
-import { DeployedFolder } from '../kubernetes/support/deployed-folder.ts';
-import { startHoldfast } from '../kubernetes/support/holdfast.ts';
-import { S3Server, BUCKET } from '../backup/s3-server.ts';
+import { DeployedFolder } from '../../kubernetes/support/deployed-folder.ts';
+import { startHoldfast } from '../../kubernetes/support/holdfast.ts';
+import { S3Server, BUCKET } from '../../../packages/backup/test/s3-server.ts';
 import { createSite, startPrimary, FOLLOW } from './sites.ts';
-import type { AppFolder } from '../support/app-folder.ts';
+import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
 
 export interface TwoSites {
   readonly s3: S3Server;

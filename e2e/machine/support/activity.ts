@@ -1,14 +1,14 @@
 /** What `database top`, `kill` and `queries` promise, on either platform. The service is the fixture `querying`. */
 import assert from 'node:assert/strict';
 import { stringify } from 'yaml';
-import type { Top } from '../../src/client/database/activity.ts';
+import type { Top } from '../../../packages/client/src/database/activity.ts';
 import {
   changedQueries,
   type QueryRanking,
   type RankedQuery,
-} from '../../src/database/activity/query-ranking.ts';
-import { until } from '../database/command.ts';
-import type { Result } from './app-folder.ts';
+} from '../../../packages/mariadb/src/activity/query-ranking.ts';
+import { until } from '../../../packages/testing/src/command.ts';
+import type { Result } from '../../../packages/machine/test/app-folder.ts';
 
 export interface Release {
   readonly migrate?: string;

@@ -10,10 +10,10 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { makeCertificate } from './certificates.ts';
-import { freePort } from './free-port.ts';
-import { eventually, HOST } from './haproxy.ts';
-import { keepLog } from './kept-logs.ts';
+import { makeCertificate } from '../../../packages/testing/src/certificates.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
+import { keepLog } from '../../../packages/testing/src/kept-logs.ts';
 
 export interface Pebble extends AsyncDisposable {
   readonly directory: string;

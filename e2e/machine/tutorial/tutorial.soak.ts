@@ -6,11 +6,11 @@ import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { AppFolder } from '../support/app-folder.ts';
-import { freePort } from '../support/free-port.ts';
-import { program } from '../support/programs.ts';
+import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { program } from '../../../packages/testing/src/programs.ts';
 
-const repository = resolve(import.meta.dirname, '../..');
+const repository = resolve(import.meta.dirname, '../../..');
 const STEP_TIMEOUT_MS = 180_000;
 
 interface Step {

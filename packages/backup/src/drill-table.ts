@@ -1,4 +1,4 @@
-import { DRILL_SCHEMA } from '../database/accounts.ts';
+import { DRILL_SCHEMA } from '../../mariadb/src/accounts.ts';
 
 /** The table that `drill restore` writes. */
 export const DRILL_TABLE = `${DRILL_SCHEMA}.restored`;

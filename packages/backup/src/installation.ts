@@ -1,6 +1,6 @@
 /** What the backup process and the backup commands know about an installation, on either platform. */
-import type { Environment } from '../base/environment.ts';
-import type { BackupServer } from '../database/backup/backup-server.ts';
+import type { Environment } from '../../base/src/environment.ts';
+import type { BackupServer } from '../../mariadb-ha/src/backup/backup-server.ts';
 import type { ArchiveClock } from './archive/archive-clock.ts';
 import { Archive } from './archive/archive.ts';
 import type { ApplicationState } from './archive/application-state.ts';

@@ -1,7 +1,7 @@
 /** What commands tell the user about backups. Pure. */
-import { duration, printable, timeText } from '../base/format.ts';
-import { shellWord } from '../base/shell-command.ts';
-import { quotedName } from '../database/accounts.ts';
+import { duration, printable, timeText } from '../../base/src/format.ts';
+import { shellWord } from '../../base/src/shell-command.ts';
+import { quotedName } from '../../mariadb/src/accounts.ts';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */

@@ -1,9 +1,9 @@
 /** `backup verify` compares the latest snapshot of a real folder with its files. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareVolumes } from '../../src/backup/verify/compare-volumes.ts';
-import type { FileEntry } from '../../src/backup/volumes/files/file-entry.ts';
-import { listingOf, writeListing, writeSnapshot } from '../../src/backup/volumes/snapshots/snapshots.ts';
+import { compareVolumes } from '../src/verify/compare-volumes.ts';
+import type { FileEntry } from '../src/volumes/files/file-entry.ts';
+import { listingOf, writeListing, writeSnapshot } from '../src/volumes/snapshots/snapshots.ts';
 import { Bench } from './volume-bench.ts';
 
 const FILES = ['a', 'folder/b', 'folder/c'];

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Archive } from '../../src/backup/archive/archive.ts';
-import { endOf, History } from '../../src/backup/archive/history.ts';
-import { identityOf } from '../../src/backup/archive/keys.ts';
-import { restorableWindows } from '../../src/backup/archive/windows.ts';
-import { lastVerification } from '../../src/backup/verify/verify.ts';
+import { Archive } from '../src/archive/archive.ts';
+import { endOf, History } from '../src/archive/history.ts';
+import { identityOf } from '../src/archive/keys.ts';
+import { restorableWindows } from '../src/archive/windows.ts';
+import { lastVerification } from '../src/verify/verify.ts';
 import stored from './format-1.json' with { type: 'json' };
 import { MemoryStore, replayed } from './made-up-log.ts';
 

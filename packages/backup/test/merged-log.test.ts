@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Archive } from '../../src/backup/archive/archive.ts';
-import { entryName, mergedName, RANGE_ENTRIES } from '../../src/backup/archive/format.ts';
-import { identitiesIn } from '../../src/backup/archive/keys.ts';
-import { MERGE_AFTER } from '../../src/backup/archive/merge-log.ts';
-import { FolderStore } from '../../src/backup/store/folder-store.ts';
-import { until } from '../database/command.ts';
-import { inSoak } from '../support/soak.ts';
+import { Archive } from '../src/archive/archive.ts';
+import { entryName, mergedName, RANGE_ENTRIES } from '../src/archive/format.ts';
+import { identitiesIn } from '../src/archive/keys.ts';
+import { MERGE_AFTER } from '../src/archive/merge-log.ts';
+import { FolderStore } from '../src/store/folder-store.ts';
+import { until } from '../../testing/src/command.ts';
+import { inSoak } from '../../testing/src/soak.ts';
 import { ageKey, createShop, idsIn, IN_FOLDER, mark, must, order, restoreByHand, start } from './shop.ts';
 
 /** Adds the entries of an idle application, until the first range is full and old enough to be merged. */

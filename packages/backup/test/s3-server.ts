@@ -7,9 +7,9 @@ import { createServer, request, type IncomingMessage, type ServerResponse } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AwsClient, AwsV4Signer } from 'aws4fetch';
-import { cachedProgram } from '../cluster/programs.ts';
-import { until } from '../database/command.ts';
-import { freePort } from '../support/free-port.ts';
+import { cachedProgram } from '../../../test/cluster/programs.ts';
+import { until } from '../../testing/src/command.ts';
+import { freePort } from '../../testing/src/free-port.ts';
 
 export const BUCKET = 'backups';
 

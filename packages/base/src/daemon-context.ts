@@ -1,5 +1,5 @@
 /** What a long-running process receives from the command line. */
-import type { Environment } from '../base/environment.ts';
+import type { Environment } from './environment.ts';
 
 export interface DaemonContext {
   readonly cwd: string;

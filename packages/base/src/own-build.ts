@@ -10,9 +10,9 @@ export interface Build {
   readonly code: string;
 }
 
-const PACKAGE = new URL('../../package.json', import.meta.url);
+const PACKAGE = new URL('../../../package.json', import.meta.url);
 /** This is `src` in a checkout and `dist` in a package. */
-const CODE = fileURLToPath(new URL('..', import.meta.url));
+const CODE = fileURLToPath(new URL('../../../src', import.meta.url));
 
 let ownVersion: string | undefined;
 let ownCode: string | undefined;

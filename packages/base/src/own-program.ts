@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The folder of the checkout or the installed package. */
-export const PACKAGE_FOLDER: string = fileURLToPath(new URL('../..', import.meta.url));
+export const PACKAGE_FOLDER: string = fileURLToPath(new URL('../../..', import.meta.url));
 
 export const ownProgram: string = join(PACKAGE_FOLDER, 'bin/holdfast.js');
 

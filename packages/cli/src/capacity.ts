@@ -1,13 +1,13 @@
 /** `holdfast capacity` measures how many users an application can serve, and names the bottleneck. */
-import { UserError } from '../base/errors.ts';
-import type { StageProgress } from '../capacity/measure-capacity.ts';
-import { jsonReport } from '../capacity/report/json-report.ts';
-import { textReport } from '../capacity/report/text-report.ts';
-import { grouped, inPercent } from '../capacity/report/sentence.ts';
-import { runCapacity } from '../capacity/run-capacity.ts';
-import { serveLoad } from '../load/generator/load-process.ts';
-import type { LoadTestOptions } from '../load/preconditions.ts';
-import type { Scenario } from '../load/scenario/scenario.ts';
+import { UserError } from '../../base/src/errors.ts';
+import type { StageProgress } from '../../drills/src/capacity/measure-capacity.ts';
+import { jsonReport } from '../../drills/src/capacity/report/json-report.ts';
+import { textReport } from '../../drills/src/capacity/report/text-report.ts';
+import { grouped, inPercent } from '../../drills/src/capacity/report/sentence.ts';
+import { runCapacity } from '../../drills/src/capacity/run-capacity.ts';
+import { serveLoad } from '../../drills/src/load/generator/load-process.ts';
+import type { LoadTestOptions } from '../../drills/src/load/preconditions.ts';
+import type { Scenario } from '../../drills/src/load/scenario/scenario.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

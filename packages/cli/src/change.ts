@@ -1,14 +1,14 @@
 /** `holdfast scale`, `restart` and `migrate run` request a change and show its progress. */
-import { EXIT_FAILED, UserError } from '../base/errors.ts';
-import { counted } from '../base/format.ts';
-import type { AppClient } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { type Operation, restartOperation, scaleOperation } from '../client/operations.ts';
-import { describeProblems, targetFlags } from '../client/problems.ts';
-import { isDecided, readinessOfParts, readinessOfRelease } from '../client/readiness.ts';
-import { usersCutOff } from '../client/users-cut-off.ts';
-import type { AppStatus } from '../controller/control.ts';
-import type { Status } from '../platform/status.ts';
+import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
+import { counted } from '../../base/src/format.ts';
+import type { AppClient } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { type Operation, restartOperation, scaleOperation } from '../../client/src/operations.ts';
+import { describeProblems, targetFlags } from '../../client/src/problems.ts';
+import { isDecided, readinessOfParts, readinessOfRelease } from '../../client/src/readiness.ts';
+import { usersCutOff } from '../../client/src/users-cut-off.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { reportUnfinished } from './display/follow-rollout.ts';
 import { follow, followRelease } from './display/follow.ts';

@@ -1,13 +1,13 @@
 /** `holdfast database shell` and `dump`. */
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { EXIT_FAILED, UserError } from '../base/errors.ts';
-import { megabytes } from '../base/format.ts';
-import { connect } from '../client/connect.ts';
-import { keepPrivate } from '../client/machine/private-output.ts';
-import { dumpDatabase, dumpToFile } from '../client/database/dump.ts';
-import { runShell, runStatement } from '../client/database/shell.ts';
-import type { SqlAccess } from '../client/database/sql-access.ts';
+import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
+import { megabytes } from '../../base/src/format.ts';
+import { connect } from '../../client/src/connect.ts';
+import { keepPrivate } from '../../machine/src/client/private-output.ts';
+import { dumpDatabase, dumpToFile } from '../../client/src/database/dump.ts';
+import { runShell, runStatement } from '../../client/src/database/shell.ts';
+import type { SqlAccess } from '../../client/src/database/sql-access.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';

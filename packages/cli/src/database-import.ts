@@ -2,21 +2,21 @@
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { EXIT_FAILED, messageOf, UserError } from '../base/errors.ts';
-import { counted, duration, printable } from '../base/format.ts';
-import type { AppClient, Target } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { importDatabase, type ImportRequest, type ImportResult } from '../client/database/import.ts';
-import { databaseClients, restartAndWait } from '../client/database/restart-after-import.ts';
-import { switchMaintenance } from '../client/maintenance.ts';
-import { targetFlags } from '../client/problems.ts';
-import { connectionUrl, parseConnectionUrl, redacted } from '../database/connection-url.ts';
-import { SourceDatabase } from '../migration/import/source/source-database.ts';
+import { EXIT_FAILED, messageOf, UserError } from '../../base/src/errors.ts';
+import { counted, duration, printable } from '../../base/src/format.ts';
+import type { AppClient, Target } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { importDatabase, type ImportRequest, type ImportResult } from '../../client/src/database/import.ts';
+import { databaseClients, restartAndWait } from '../../client/src/database/restart-after-import.ts';
+import { switchMaintenance } from '../../client/src/maintenance.ts';
+import { targetFlags } from '../../client/src/problems.ts';
+import { connectionUrl, parseConnectionUrl, redacted } from '../../mariadb/src/connection-url.ts';
+import { SourceDatabase } from '../../migrator/src/import/source/source-database.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 import { askHidden } from './secret.ts';
-import { importInitialData } from '../client/database/initial-data.ts';
+import { importInitialData } from '../../client/src/database/initial-data.ts';
 
 export interface ImportOptions extends CommonOptions {
   readonly from?: string;

@@ -1,16 +1,16 @@
 /** `holdfast database verify`. */
-import { EXIT_FAILED } from '../base/errors.ts';
-import { printable } from '../base/format.ts';
-import { connect } from '../client/connect.ts';
-import { verifyServers, type VerifyResult } from '../client/database/verify.ts';
-import { targetFlags } from '../client/problems.ts';
-import type { ComparisonStatus } from '../database/verify/comparison-status.ts';
+import { EXIT_FAILED } from '../../base/src/errors.ts';
+import { printable } from '../../base/src/format.ts';
+import { connect } from '../../client/src/connect.ts';
+import { verifyServers, type VerifyResult } from '../../client/src/database/verify.ts';
+import { targetFlags } from '../../client/src/problems.ts';
+import type { ComparisonStatus } from '../../mariadb-ha/src/verify/comparison-status.ts';
 import {
   comparisonLines,
   comparisonSentence,
   differenceText,
   progressText,
-} from '../database/verify/comparison-text.ts';
+} from '../../mariadb-ha/src/verify/comparison-text.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';

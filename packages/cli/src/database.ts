@@ -1,22 +1,22 @@
 /** `holdfast database status`, `url`, `tunnel`, `switchover` and `rotate`. */
 import { once } from 'node:events';
-import { EXIT_FAILED } from '../base/errors.ts';
-import type { UrlRequest } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { acceptData } from '../client/database/accept-data.ts';
-import { databaseHealth } from '../client/database/health.ts';
-import { replicationState, withAlignedPositions } from '../client/database/members.ts';
-import { rotateLogin, rotatePasswords } from '../client/database/rotate-passwords.ts';
-import type { TunnelRequest } from '../client/database/tunnel.ts';
-import { switchoverOperation } from '../client/operations.ts';
-import type { AppStatus } from '../controller/control.ts';
-import { needsOperator } from '../database/recovery/data-report.ts';
-import type { MemberStatus } from '../platform/status.ts';
+import { EXIT_FAILED } from '../../base/src/errors.ts';
+import type { UrlRequest } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { acceptData } from '../../client/src/database/accept-data.ts';
+import { databaseHealth } from '../../client/src/database/health.ts';
+import { replicationState, withAlignedPositions } from '../../client/src/database/members.ts';
+import { rotateLogin, rotatePasswords } from '../../client/src/database/rotate-passwords.ts';
+import type { TunnelRequest } from '../../client/src/database/tunnel.ts';
+import { switchoverOperation } from '../../client/src/operations.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { needsOperator } from '../../mariadb-ha/src/recovery/data-report.ts';
+import type { MemberStatus } from '../../engine/src/platform/status.ts';
 import { change } from './change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
-import { targetFlags } from '../client/problems.ts';
-import { comparisonLines, isDiffering } from '../database/verify/comparison-text.ts';
+import { targetFlags } from '../../client/src/problems.ts';
+import { comparisonLines, isDiffering } from '../../mariadb-ha/src/verify/comparison-text.ts';
 
 export type UrlOptions = CommonOptions & UrlRequest;
 
@@ -70,7 +70,7 @@ export async function databaseUrl(options: UrlOptions, context: CommandContext):
 
 /** Prints a URL on 127.0.0.1 that leads to the database, and keeps it working until the command is interrupted. */
 export async function databaseTunnel(options: TunnelOptions, context: CommandContext): Promise<number> {
-  const { openTunnel } = await import('../client/database/tunnel.ts');
+  const { openTunnel } = await import('../../client/src/database/tunnel.ts');
   await using tunnel = await openTunnel(targetOf(options, context), options);
   if (options.json === true) printJson(context, { url: tunnel.url });
   else print(context, tunnel.url);

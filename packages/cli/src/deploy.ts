@@ -1,8 +1,8 @@
 /** `holdfast deploy`, `release` and `rollback` change an application on a cluster and follow the rollout. */
-import { UserError } from '../base/errors.ts';
-import { deployApp, previewDeploy, type DeployRequest } from '../client/deploy.ts';
-import { targetFlags } from '../client/problems.ts';
-import { releaseImages, rollBack } from '../client/release.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { deployApp, previewDeploy, type DeployRequest } from '../../kubernetes/src/client/deploy.ts';
+import { targetFlags } from '../../client/src/problems.ts';
+import { releaseImages, rollBack } from '../../kubernetes/src/client/release.ts';
 import { checkStore } from './backup/check-store.ts';
 import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';

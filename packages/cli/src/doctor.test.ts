@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMergedApp } from '../app/parse.ts';
-import { productionChecklist, type ChecklistItem } from '../client/production/checklist.ts';
-import { fileLines } from '../client/production/file-lines.ts';
-import { toYaml } from '../base/yaml-output.ts';
+import { parseMergedApp } from '../../spec/src/parse.ts';
+import { productionChecklist, type ChecklistItem } from '../../client/src/production/checklist.ts';
+import { fileLines } from '../../client/src/production/file-lines.ts';
+import { toYaml } from '../../base/src/yaml-output.ts';
 import { renderLines } from './doctor.ts';
 
 const web = { run: 'node web.js', image: 'web' };

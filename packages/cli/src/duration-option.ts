@@ -1,5 +1,5 @@
-import { UserError } from '../base/errors.ts';
-import { parseDuration } from '../base/units.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { parseDuration } from '../../base/src/units.ts';
 
 /** The longest delay that a timer supports, in ms. */
 const LONGEST = 2 ** 31 - 1;

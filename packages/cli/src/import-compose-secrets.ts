@@ -1,13 +1,13 @@
 /** Sets the secrets that `init` has kept out of `holdfast.yaml`. It translates the project again, so no value is stored in between. */
-import { composeFile } from '../../app/init/compose/compose-file.ts';
-import { SECRET_SUFFIX } from '../../app/init/compose/compose-secrets.ts';
-import { inspectCompose } from '../../app/init/compose/inspect-compose.ts';
-import { inspectFolder } from '../../app/init/inspect-folder.ts';
-import { loadApp } from '../../app/load.ts';
-import { neededSecrets } from '../../app/needed-secrets.ts';
-import { UserError } from '../../base/errors.ts';
-import type { Target } from '../app-client.ts';
-import { secretEntries, type SecretStore } from './secrets.ts';
+import { composeFile } from '../../init/src/compose/compose-file.ts';
+import { SECRET_SUFFIX } from '../../init/src/compose/compose-secrets.ts';
+import { inspectCompose } from '../../init/src/compose/inspect-compose.ts';
+import { inspectFolder } from '../../init/src/inspect-folder.ts';
+import { loadApp } from '../../spec/src/load.ts';
+import { neededSecrets } from '../../spec/src/needed-secrets.ts';
+import { UserError } from '../../base/src/errors.ts';
+import type { Target } from '../../client/src/app-client.ts';
+import { secretEntries, type SecretStore } from '../../client/src/secrets/secrets.ts';
 
 export interface ImportedSecret {
   readonly secret: string;

@@ -1,10 +1,10 @@
 /** The import of `database.initialData` during `up` and `deploy`. */
-import { messageOf, OperationError, UserError } from '../base/errors.ts';
-import { counted } from '../base/format.ts';
-import type { Target } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { importInitialData } from '../client/database/initial-data.ts';
-import { targetFlags } from '../client/problems.ts';
+import { messageOf, OperationError, UserError } from '../../base/src/errors.ts';
+import { counted } from '../../base/src/format.ts';
+import type { Target } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { importInitialData } from '../../client/src/database/initial-data.ts';
+import { targetFlags } from '../../client/src/problems.ts';
 import type { CommandContext } from './command.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 

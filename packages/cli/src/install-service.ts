@@ -1,7 +1,7 @@
 /** `holdfast install-service` writes a systemd unit, and prints the commands that enable it. */
-import { listed } from '../base/format.ts';
-import { shellWord } from '../base/shell-command.ts';
-import { installUnit, serviceUnit, type InstalledUnit, type ServiceUnit } from '../client/install-service.ts';
+import { listed } from '../../base/src/format.ts';
+import { shellWord } from '../../base/src/shell-command.ts';
+import { installUnit, serviceUnit, type InstalledUnit, type ServiceUnit } from '../../machine/src/client/install-service.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,8 +1,8 @@
 /** Runs the command in this process's arguments, and turns signals and errors into exit codes. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
-import { withTargetFlags } from '../base/advice.ts';
-import { EXIT_FAILED, EXIT_USER, UserError } from '../base/errors.ts';
+import { withTargetFlags } from '../../base/src/advice.ts';
+import { EXIT_FAILED, EXIT_USER, UserError } from '../../base/src/errors.ts';
 import { commandLine } from './command-line.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { withCauses } from './display/error-text.ts';
@@ -57,7 +57,7 @@ async function report(error: unknown, options: CommonOptions & { into?: string }
   // Advice after a failed `restore --into` must not act on the original.
   const target = { ...options, namespace: options.into ?? options.namespace };
   const flags =
-    target.context === undefined ? '' : (await import('../client/problems.ts')).targetFlags(target);
+    target.context === undefined ? '' : (await import('../../client/src/problems.ts')).targetFlags(target);
   const text = withTargetFlags(withCauses(error), flags);
   const kind = error instanceof UserError ? 'user' : 'operation';
   process.stderr.write(`holdfast: ${text}\n`);

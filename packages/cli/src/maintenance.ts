@@ -1,7 +1,7 @@
 /** `holdfast maintenance on` and `off`. */
-import { connect } from '../client/connect.ts';
-import { switchMaintenance } from '../client/maintenance.ts';
-import { targetFlags } from '../client/problems.ts';
+import { connect } from '../../client/src/connect.ts';
+import { switchMaintenance } from '../../client/src/maintenance.ts';
+import { targetFlags } from '../../client/src/problems.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

@@ -1,7 +1,7 @@
 /** `holdfast metrics` prints every component's metrics, or the configuration with which Prometheus scrapes them. */
-import { UserError } from '../base/errors.ts';
-import { toYaml } from '../base/yaml-output.ts';
-import { connect } from '../client/connect.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { toYaml } from '../../base/src/yaml-output.ts';
+import { connect } from '../../client/src/connect.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

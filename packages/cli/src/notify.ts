@@ -1,6 +1,6 @@
 /** `holdfast notify test`. */
-import { EXIT_FAILED, UserError } from '../base/errors.ts';
-import { connect } from '../client/connect.ts';
+import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
+import { connect } from '../../client/src/connect.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

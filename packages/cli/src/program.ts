@@ -1,4 +1,4 @@
 /** The entry point, which `bin/holdfast.js` loads. It runs the command in the arguments. */
-import { main } from './cli/main.ts';
+import { main } from './main.ts';
 
 process.exitCode = await main();

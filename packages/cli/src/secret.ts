@@ -1,9 +1,9 @@
 /** `holdfast secret set`, `import`, `list` and `remove`. A value is never an argument, and is never printed. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { UserError } from '../base/errors.ts';
-import { printable } from '../base/format.ts';
-import { platformOf } from '../client/connect.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { printable } from '../../base/src/format.ts';
+import { platformOf } from '../../client/src/connect.ts';
 import {
   MOST_SECRET_BYTES,
   removeSecret,
@@ -11,7 +11,7 @@ import {
   secretEntries,
   secretsOfFile,
   secretValue,
-} from '../client/secrets/secrets.ts';
+} from '../../client/src/secrets/secrets.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 
@@ -42,7 +42,7 @@ export interface ImportSecretsOptions extends CommonOptions {
 }
 
 export async function importSecrets(options: ImportSecretsOptions, context: CommandContext): Promise<number> {
-  const { importComposeSecrets } = await import('../client/secrets/import-compose.ts');
+  const { importComposeSecrets } = await import('./import-compose-secrets.ts');
   const target = targetOf(options, context);
   const results = await importComposeSecrets(
     await platformOf(target).secrets(target),

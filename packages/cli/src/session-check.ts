@@ -1,11 +1,11 @@
 /** `holdfast session check` tests an instance, written in any language, against the handoff protocol. */
 import { readFile } from 'node:fs/promises';
-import type { UserKey } from '../protocol/options.ts';
-import { EXIT_FAILED, UserError } from '../base/errors.ts';
-import { counted } from '../base/format.ts';
-import { parseKeySource } from '../protocol/request-key.ts';
-import { checkInstance, type RuleVerdict } from '../session/check/check-instance.ts';
-import { answerOf, type CheckedInstance } from '../session/check/harness.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
+import { counted } from '../../base/src/format.ts';
+import { parseKeySource } from '../../sessions/src/protocol/request-key.ts';
+import { checkInstance, type RuleVerdict } from '../../sessions/src/check/check-instance.ts';
+import { answerOf, type CheckedInstance } from '../../sessions/src/check/harness.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

@@ -1,16 +1,16 @@
 /** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
-import { loadApp } from '../app/load.ts';
-import type { SmokeRequest } from '../app/model.ts';
-import { isWildcard } from '../routing/request-match.ts';
-import { publicHosts } from '../app/public-hosts.ts';
-import { smoke as smokeSchema } from '../app/schema/smoke-schema.ts';
-import { defined } from '../base/defined.ts';
-import { EXIT_FAILED, UserError } from '../base/errors.ts';
-import type { RouterAccess } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../platform/smoke-request.ts';
+import { loadApp } from '../../spec/src/load.ts';
+import type { SmokeRequest } from '../../spec/src/model.ts';
+import { isWildcard } from '../../router/src/request-match.ts';
+import { publicHosts } from '../../spec/src/public-hosts.ts';
+import { smoke as smokeSchema } from '../../spec/src/schema/smoke-schema.ts';
+import { defined } from '../../base/src/defined.ts';
+import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
+import type { RouterAccess } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../../engine/src/platform/smoke-request.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
-import { withBypass } from '../routing/router/config/maintenance-lines.ts';
+import { withBypass } from '../../router/src/router/config/maintenance-lines.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter } from './display/render-status.ts';

@@ -1,20 +1,20 @@
 /** `holdfast status` shows the health of every component, once or continuously. */
-import { EXIT_FAILED } from '../base/errors.ts';
-import { withTargetFlags } from '../base/advice.ts';
-import { excerpt } from '../base/excerpt.ts';
-import { sleep } from '../base/sleep.ts';
-import type { AppClient } from '../client/app-client.ts';
-import { connect } from '../client/connect.ts';
-import { backupWarnings, targetFlags } from '../client/problems.ts';
-import { schemaHint } from '../client/schema-hint.ts';
-import type { AppStatus } from '../controller/control.ts';
-import { problemsOf } from '../controller/problems/find-problems.ts';
+import { EXIT_FAILED } from '../../base/src/errors.ts';
+import { withTargetFlags } from '../../base/src/advice.ts';
+import { excerpt } from '../../base/src/excerpt.ts';
+import { sleep } from '../../base/src/sleep.ts';
+import type { AppClient } from '../../client/src/app-client.ts';
+import { connect } from '../../client/src/connect.ts';
+import { backupWarnings, targetFlags } from '../../client/src/problems.ts';
+import { schemaHint } from '../../client/src/schema-hint.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { failedCanaries, isMigrating, lockWaits, slowerStatements } from './display/database-causes.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, renderStatus } from './display/render-status.ts';
-import { comparisonLines, isDiffering } from '../database/verify/comparison-text.ts';
+import { comparisonLines, isDiffering } from '../../mariadb-ha/src/verify/comparison-text.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;

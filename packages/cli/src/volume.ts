@@ -1,9 +1,9 @@
 /** `holdfast volume import` and `export`. */
 import { resolve } from 'node:path';
-import { UserError } from '../base/errors.ts';
-import { megabytes } from '../base/format.ts';
-import { keepPrivate } from '../client/machine/private-output.ts';
-import { exportVolume, importVolume } from '../client/volumes/transfer.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { megabytes } from '../../base/src/format.ts';
+import { keepPrivate } from '../../machine/src/client/private-output.ts';
+import { exportVolume, importVolume } from '../../client/src/volumes/transfer.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';

@@ -5,8 +5,8 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { AppFolder } from '../support/app-folder.ts';
+import { valueAt } from '../../base/src/raw-value.ts';
+import { AppFolder } from '../../machine/test/app-folder.ts';
 
 const SHOP = `name: shop
 services:

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { statusOfApp } from '../../src/client/kubernetes/app-status.ts';
-import { isDecided } from '../../src/client/readiness.ts';
-import type { AppStatus } from '../../src/controller/control.ts';
-import { followRelease } from '../../src/cli/display/follow.ts';
-import { Progress } from '../../src/cli/display/progress.ts';
+import { statusOfApp } from '../../kubernetes/src/client/app-status.ts';
+import { isDecided } from '../../client/src/readiness.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { followRelease } from '../src/display/follow.ts';
+import { Progress } from '../src/display/progress.ts';
 
 /** The status of an App that Kubernetes calls ready. */
 function ready(image: string, instances: object[] = []): AppStatus {

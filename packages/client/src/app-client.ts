@@ -2,18 +2,18 @@
  * The interface through which programs operate a running application, wherever it runs. It takes plain values and
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
-import type { App } from '../app/model.ts';
-import type { MigrationSet } from '../migration/files/migration-set.ts';
-import type { Environment } from '../base/environment.ts';
-import type { MetricsReport } from '../base/metrics/merge.ts';
-import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../controller/control.ts';
-import type { DataStamp } from '../database/data-stamp.ts';
-import type { LeaseStore } from '../database/cluster/lease-store.ts';
-import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
-import type { Ledger } from '../ledger/client/ledger.ts';
-import type { History, RestoreEvent } from '../platform/history.ts';
-import type { JobResult } from '../platform/job-status.ts';
-import type { Status } from '../platform/status.ts';
+import type { App } from '../../spec/src/model.ts';
+import type { MigrationSet } from '../../migrator/src/files/migration-set.ts';
+import type { Environment } from '../../base/src/environment.ts';
+import type { MetricsReport } from '../../base/src/metrics/merge.ts';
+import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../../engine/src/controller/control.ts';
+import type { DataStamp } from '../../mariadb-ha/src/server/data-stamp.ts';
+import type { LeaseStore } from '../../mariadb-ha/src/cluster/lease-store.ts';
+import type { CheckpointStore } from '../../ledger/src/checkpoint-store.ts';
+import type { Ledger } from '../../ledger/src/client/ledger.ts';
+import type { History, RestoreEvent } from '../../engine/src/platform/history.ts';
+import type { JobResult } from '../../engine/src/platform/job-status.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
 import type { InstalledBackup } from './backup/backup-access.ts';
 import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';
@@ -104,7 +104,7 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** The platform-specific part of operating a database. `client/database/` builds on it. */
+/** The platform-specific part of operating a database. `packages/client/src/database/` builds on it. */
 export interface DatabaseClient {
   /** A member may fail without a reason in its status, because a NetworkPolicy can cut its agent off. */
   readonly mayLackReasons: boolean;

@@ -1,9 +1,9 @@
 /** Reads and steers an application's canaries. */
-import { OperationError, UserError } from '../base/errors.ts';
-import { pollUntil } from '../base/poll.ts';
-import type { ApplicationControl } from '../controller/control.ts';
-import type { RolloutStatus } from '../platform/rollout-status.ts';
-import type { RolloutRequest } from '../scaling/rollout-request.ts';
+import { OperationError, UserError } from '../../base/src/errors.ts';
+import { pollUntil } from '../../base/src/poll.ts';
+import type { ApplicationControl } from '../../engine/src/controller/control.ts';
+import type { RolloutStatus } from '../../engine/src/platform/rollout-status.ts';
+import type { RolloutRequest } from '../../engine/src/scaling/rollout-request.ts';
 
 export type ServiceRollout = RolloutStatus & { readonly service: string };
 

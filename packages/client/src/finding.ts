@@ -1,5 +1,5 @@
-import type { App } from '../app/model.ts';
-import { notBackedUp, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import type { App } from '../../spec/src/model.ts';
+import { notBackedUp, saveKeyAdvice, UNSAVED_KEY } from '../../backup/src/messages.ts';
 
 /** The result of one `doctor` check. */
 export interface Finding {

@@ -1,8 +1,8 @@
 /** Turns maintenance on or off, and waits until that is in effect. */
-import { withTargetFlags } from '../base/advice.ts';
-import { OperationError } from '../base/errors.ts';
-import { pollUntil } from '../base/poll.ts';
-import type { AppStatus } from '../controller/control.ts';
+import { withTargetFlags } from '../../base/src/advice.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { pollUntil } from '../../base/src/poll.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
 import type { AppClient, Target } from './app-client.ts';
 import { targetFlags } from './problems.ts';
 

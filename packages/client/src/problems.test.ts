@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OUTAGE } from '../../test/support/statuses.ts';
+import { OUTAGE } from '../../engine/test/statuses.ts';
 import { describeProblems } from './problems.ts';
 
 test('a failed deployment names the cause first, and the command for it', () => {

@@ -1,7 +1,7 @@
 /** Derives from a status how far each component and service is, and whether waiting longer makes sense. Pure. */
-import type { AppStatus } from '../controller/control.ts';
-import { componentsOf, isFailedState, type Component } from '../platform/components.ts';
-import type { ServiceStatus } from '../platform/status.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { componentsOf, isFailedState, type Component } from '../../engine/src/platform/components.ts';
+import type { ServiceStatus } from '../../engine/src/platform/status.ts';
 
 export interface PartReadiness {
   readonly name: string;

@@ -1,20 +1,20 @@
 /** Reads and changes an application for the page, through the same `AppClient` as the commands. */
-import type { App } from '../app/model.ts';
-import { hasSeveralServers } from '../database/several-servers.ts';
-import { withTargetFlags } from '../base/advice.ts';
-import { messageOf, UserError } from '../base/errors.ts';
-import { shellWord } from '../base/shell-command.ts';
-import type { AppClient, Target } from '../client/app-client.ts';
-import { queriesOf, topOf, type Top } from '../client/database/activity.ts';
-import { failoverOf, readLease } from '../client/database/health.ts';
-import { withAlignedPositions } from '../client/database/members.ts';
-import { planSwitchover } from '../client/database/switchover.ts';
-import { WITH_CONTROLLER } from '../client/log-order.ts';
-import { targetFlags } from '../client/problems.ts';
-import { problemsOf } from '../controller/problems/find-problems.ts';
-import { highestPercentiles, type History, type ServiceTraffic } from '../platform/history.ts';
-import type { Status } from '../platform/status.ts';
-import type { Explanation } from '../routing/explain.ts';
+import type { App } from '../../spec/src/model.ts';
+import { hasSeveralServers } from '../../mariadb/src/several-servers.ts';
+import { withTargetFlags } from '../../base/src/advice.ts';
+import { messageOf, UserError } from '../../base/src/errors.ts';
+import { shellWord } from '../../base/src/shell-command.ts';
+import type { AppClient, Target } from '../../client/src/app-client.ts';
+import { queriesOf, topOf, type Top } from '../../client/src/database/activity.ts';
+import { failoverOf, readLease } from '../../client/src/database/health.ts';
+import { withAlignedPositions } from '../../client/src/database/members.ts';
+import { planSwitchover } from '../../client/src/database/switchover.ts';
+import { WITH_CONTROLLER } from '../../client/src/log-order.ts';
+import { targetFlags } from '../../client/src/problems.ts';
+import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
+import { highestPercentiles, type History, type ServiceTraffic } from '../../engine/src/platform/history.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
+import type { Explanation } from '../../router/src/explain.ts';
 import { LogFeeds, numbered } from './log-feeds.ts';
 import { matchesSearch, SHOWN_LINES } from './log-search.ts';
 import { type Proposal, proposeChange, proposeKill, proposeSwitchover } from './preview.ts';
@@ -22,7 +22,7 @@ import { queriesView } from './queries.ts';
 import { SharedPoll } from './shared-poll.ts';
 import { detailsOf, withFlags } from './snapshot-details.ts';
 import type { Action, LogSearch, NumberedLine, Preview, Queries, Series, Snapshot, Traffic } from './view.ts';
-import { connect, platformOf } from '../client/connect.ts';
+import { connect, platformOf } from '../../client/src/connect.ts';
 
 /** The least time between two reads, in ms. */
 const REST = { status: 900, history: 4_000, definition: 5_000, queries: 4_000, top: 1_500 };

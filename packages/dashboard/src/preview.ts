@@ -1,8 +1,8 @@
 /** Says what an action would do, before it is done. Pure. */
-import type { App, Service } from '../app/model.ts';
-import { UserError } from '../base/errors.ts';
-import { counted, duration } from '../base/format.ts';
-import type { Top } from '../client/database/activity.ts';
+import type { App, Service } from '../../spec/src/model.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { counted, duration } from '../../base/src/format.ts';
+import type { Top } from '../../client/src/database/activity.ts';
 import {
   canaryOperation,
   killOperation,
@@ -10,10 +10,10 @@ import {
   restartOperation,
   scaleOperation,
   switchoverOperation,
-} from '../client/operations.ts';
-import type { AppStatus } from '../controller/control.ts';
-import type { RolloutStatus } from '../platform/rollout-status.ts';
-import { requireService, requireWithinBounds } from '../scaling/override-checks.ts';
+} from '../../client/src/operations.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import type { RolloutStatus } from '../../engine/src/platform/rollout-status.ts';
+import { requireService, requireWithinBounds } from '../../engine/src/scaling/override-checks.ts';
 import type { Action, Preview } from './view.ts';
 
 export interface Proposal extends Omit<Preview, 'command'> {

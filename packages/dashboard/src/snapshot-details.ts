@@ -1,12 +1,12 @@
 /** Derives what the page shows beside the status, and points every recommended command at the application. Pure. */
-import type { App } from '../app/model.ts';
-import { restorableTimes, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
-import { withTargetFlags } from '../base/advice.ts';
-import { timeText } from '../base/format.ts';
-import type { Problem, Symptom } from '../controller/problems/order-problems.ts';
-import type { Status } from '../platform/status.ts';
-import { routedKey } from '../routing/explain.ts';
-import { stepLength } from '../scaling/canary/verdict.ts';
+import type { App } from '../../spec/src/model.ts';
+import { restorableTimes, saveKeyAdvice, UNSAVED_KEY } from '../../backup/src/messages.ts';
+import { withTargetFlags } from '../../base/src/advice.ts';
+import { timeText } from '../../base/src/format.ts';
+import type { Problem, Symptom } from '../../engine/src/controller/problems/order-problems.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
+import { routedKey } from '../../router/src/explain.ts';
+import { stepLength } from '../../engine/src/scaling/canary/verdict.ts';
 import type { Snapshot } from './view.ts';
 
 /** @param app it is undefined while the file cannot be read */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, OUTAGE, service } from '../../test/support/statuses.ts';
-import type { AppStatus } from '../controller/control.ts';
-import { problemsOf } from '../controller/problems/find-problems.ts';
+import { HEALTHY, OUTAGE, service } from '../../engine/test/statuses.ts';
+import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
 import { overallState, withFoldedWaits } from './summary.ts';
 
 test('the header calls an outage one, and an application without working backups not ready', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../app/parse.ts';
-import { BARE_STATUS, readyInstance } from '../../test/support/sample-observations.ts';
-import type { Status } from '../platform/status.ts';
+import { appFromData } from '../../spec/src/parse.ts';
+import { BARE_STATUS, readyInstance } from '../../engine/test/sample-observations.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
 import { trafficOf } from './application.ts';
 import { proposeChange } from './preview.ts';
 

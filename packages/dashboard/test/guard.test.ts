@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, mock } from 'node:test';
 import { Hono } from 'hono';
 import { request } from 'undici';
-import { Guard } from '../../src/dashboard/guard.ts';
-import type { Dashboard } from '../../src/dashboard/server.ts';
+import { Guard } from '../src/guard.ts';
+import type { Dashboard } from '../src/server.ts';
 import { FakeApplication } from './fake-application.ts';
 
 type Headers = Readonly<Record<string, string>>;

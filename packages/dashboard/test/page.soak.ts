@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { loadAssets } from '../../src/dashboard/assets.ts';
-import { until } from '../cluster/until.ts';
-import { openPage } from '../example/browser.ts';
-import { OUTAGE } from '../support/statuses.ts';
+import { loadAssets } from '../src/assets.ts';
+import { until } from '../../testing/src/until.ts';
+import { openPage } from '../../testing/src/browser.ts';
+import { OUTAGE } from '../../engine/test/statuses.ts';
 import { assertAccessible, assertSound, findUser, show, VIEW_NAMES } from './browser.ts';
 import { CANARY, FakeApplication, MARKUP_STATEMENT } from './fake-application.ts';
 

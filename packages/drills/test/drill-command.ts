@@ -1,5 +1,5 @@
 /** Runs `drill` as a user does, and reads what it says. */
-import type { AppFolder } from '../support/app-folder.ts';
+import type { AppFolder } from '../../machine/test/app-folder.ts';
 
 /** What a drill says with `--json`. */
 export interface Drilled {

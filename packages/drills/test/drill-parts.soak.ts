@@ -6,20 +6,20 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { drillsOn } from '../../src/drill/drills.ts';
-import { killMigrator } from '../../src/drill/killed-migrator.ts';
-import { NumberedWrites } from '../../src/drill/numbered-writes.ts';
-import { fullDisk } from '../../src/drill/faults/temporary-faults.ts';
-import { runDrill } from '../../src/drill/timeline.ts';
-import type { RequestRecord } from '../../src/load/request-record.ts';
-import { Interrupted } from '../../src/load/interrupted.ts';
-import { eventually } from '../support/haproxy.ts';
-import { startMariadb, testAccounts } from '../support/mariadb.ts';
-import { program } from '../support/programs.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { drillsOn } from '../src/drill/drills.ts';
+import { killMigrator } from '../src/drill/killed-migrator.ts';
+import { NumberedWrites } from '../src/drill/numbered-writes.ts';
+import { fullDisk } from '../src/drill/faults/temporary-faults.ts';
+import { runDrill } from '../src/drill/timeline.ts';
+import type { RequestRecord } from '../src/load/request-record.ts';
+import { Interrupted } from '../src/load/interrupted.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { startMariadb, testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { program } from '../../testing/src/programs.ts';
 
-const JOURNALLESS = fileURLToPath(new URL('../fixtures/journalless-migrator.ts', import.meta.url));
-const DEMANDING = fileURLToPath(new URL('../fixtures/demanding-migrator.ts', import.meta.url));
+const JOURNALLESS = fileURLToPath(new URL('../../testing/fixtures/journalless-migrator.ts', import.meta.url));
+const DEMANDING = fileURLToPath(new URL('../../testing/fixtures/demanding-migrator.ts', import.meta.url));
 
 const largestFile = (pid: number): string | undefined =>
   /^Max file size +(\w+)/m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8'))?.[1];

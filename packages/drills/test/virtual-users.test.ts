@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
-import { withUsers } from '../../src/load/virtual-users.ts';
+import { parseScenario } from '../src/load/scenario/parse-scenario.ts';
+import { withUsers } from '../src/load/virtual-users.ts';
 
 const scenario = parseScenario('start: [{ path: /in }]\nsteps: [{ path: / }]\nend: [{ path: /out }]', 'test');
 

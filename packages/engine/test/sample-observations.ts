@@ -1,6 +1,6 @@
 /** Observations and statuses for unit tests, which then state only what matters to them. */
-import type { InstanceObservation, Observation } from '../../src/platform/observation.ts';
-import type { InstanceStatus, Status } from '../../src/platform/status.ts';
+import type { InstanceObservation, Observation } from '../src/platform/observation.ts';
+import type { InstanceStatus, Status } from '../src/platform/status.ts';
 
 /** Returns a ready instance. Its service and ordinal follow from an id such as `web-2`. */
 export function sampleInstance(id: string, over: Partial<InstanceObservation> = {}): InstanceObservation {

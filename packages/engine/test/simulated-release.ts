@@ -1,12 +1,12 @@
 /** One release with seeded traffic, which is sampled and judged every 2 s as the controller does. */
-import type { RolloutSteps } from '../../src/app/model.ts';
-import { LATENCY_BOUNDS, total } from '../../src/base/latency-buckets.ts';
-import { seededRandom } from '../../src/base/seeded-random.ts';
-import { CLIENT_GROUPS } from '../../src/protocol/slot.ts';
-import { isUnderWay, type Canary } from '../../src/scaling/canary/canary.ts';
-import { compareVersions, SAMPLE_MS } from '../../src/scaling/canary/compare.ts';
-import { NO_TRAFFIC, withSample, type TrafficSample } from '../../src/scaling/canary/traffic.ts';
-import { afterVerdict, verdictOf } from '../../src/scaling/canary/verdict.ts';
+import type { RolloutSteps } from '../../spec/src/model.ts';
+import { LATENCY_BOUNDS, total } from '../../base/src/latency-buckets.ts';
+import { seededRandom } from '../../base/src/seeded-random.ts';
+import { CLIENT_GROUPS } from '../../sessions/src/protocol/slot.ts';
+import { isUnderWay, type Canary } from '../src/scaling/canary/canary.ts';
+import { compareVersions, SAMPLE_MS } from '../src/scaling/canary/compare.ts';
+import { NO_TRAFFIC, withSample, type TrafficSample } from '../src/scaling/canary/traffic.ts';
+import { afterVerdict, verdictOf } from '../src/scaling/canary/verdict.ts';
 
 export type Outcome =
   | 'served'

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { AddressInfo } from 'node:net';
-import type { Message } from '../../src/controller/notify/message.ts';
+import type { Message } from '../src/controller/notify/message.ts';
 
 /** Both URLs have it, and nothing that Holdfast prints may. */
 export const URL_SECRET = 'T0K3N-of-the-receiver';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { initFile } from './init-file.ts';
-import { parseApp } from '../parse.ts';
-import type { App } from '../model.ts';
+import { parseApp } from '../../spec/src/parse.ts';
+import type { App } from '../../spec/src/model.ts';
 import type { FolderFacts, PackageFacts } from './folder-facts.ts';
-import { inSoak } from '../../../test/support/soak.ts';
+import { inSoak } from '../../testing/src/soak.ts';
 
 const EMPTY: FolderFacts = { folderName: 'shop', files: [], subfolders: [], migrationFolders: [] };
 

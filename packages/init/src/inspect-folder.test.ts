@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../base/errors.ts';
-import { inFolder, put } from '../../../test/support/temporary-folder.ts';
-import { loadApp } from '../load.ts';
-import { parseApp } from '../parse.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { inFolder, put } from '../../testing/src/temporary-folder.ts';
+import { loadApp } from '../../spec/src/load.ts';
+import { parseApp } from '../../spec/src/parse.ts';
 import { initFile } from './init-file.ts';
 import { inspectFolder } from './inspect-folder.ts';
 

@@ -5,7 +5,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtempDisposable, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheFolder, clusterFolder } from '../cluster/run-script.ts';
+import { cacheFolder, clusterFolder } from '../../../test/cluster/run-script.ts';
 
 export const APPLICATIONS: readonly string[] = ['redmine', 'spring', 'php'];
 

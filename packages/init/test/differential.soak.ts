@@ -7,10 +7,10 @@ import { dirname, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import * as fc from 'fast-check';
-import type { Compose, ComposeService } from '../../src/app/init/compose/project/compose-schema.ts';
-import { loadProject } from '../../src/app/init/compose/project/load-project.ts';
-import { revealed } from '../../src/app/init/compose/project/placeholder.ts';
-import { cachedProgram } from '../cluster/programs.ts';
+import type { Compose, ComposeService } from '../src/compose/project/compose-schema.ts';
+import { loadProject } from '../src/compose/project/load-project.ts';
+import { revealed } from '../src/compose/project/placeholder.ts';
+import { cachedProgram } from '../../../test/cluster/programs.ts';
 
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const RUNS = Number(process.env['HOLDFAST_RUNS'] ?? 200);

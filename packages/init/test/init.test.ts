@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { locateImage } from '../../src/client/kubernetes/deploy/images/image-lookup.ts';
+import { locateImage } from '../../kubernetes/src/client/deploy/images/image-lookup.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../bin/holdfast.js');
+const PROGRAM = join(import.meta.dirname, '../../../bin/holdfast.js');
 
 interface Folder extends AsyncDisposable {
   run(line: string, env?: NodeJS.ProcessEnv): Promise<string>;

@@ -2,9 +2,9 @@
  * The two kinds of API failure that callers distinguish. With KubeApiError the server rejected the request. With
  * KubeUnreachable there was no usable response, so the outcome is unknown.
  */
-import { OperationError } from '../base/errors.ts';
-import { parseJson } from '../base/or-undefined.ts';
-import { isMap } from '../base/raw-value.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { parseJson } from '../../base/src/or-undefined.ts';
+import { isMap } from '../../base/src/raw-value.ts';
 import type { ResourceType } from './kube-object.ts';
 
 /** The fields of a `Status` object (meta/v1) that are used. */

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
-import type { KubeConnection } from '../../src/kube/config/connection.ts';
-import { KubeClient } from '../../src/kube/kube-client.ts';
+import type { KubeConnection } from '../src/config/connection.ts';
+import { KubeClient } from '../src/kube-client.ts';
 
 export interface Asked {
   readonly method: string;

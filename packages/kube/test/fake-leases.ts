@@ -1,6 +1,6 @@
 /** Versioned Leases as an API server keeps them, for candidates that can be partitioned individually. */
 import type { ServerResponse } from 'node:http';
-import type { CoordinationLease } from '../../src/kube/election/lease.ts';
+import type { CoordinationLease } from '../src/election/lease.ts';
 import { json, refuse, type Asked } from './fake-api.ts';
 
 /** A request is either answered, lost before it arrives, or executed with its response lost. */

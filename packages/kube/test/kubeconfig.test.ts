@@ -3,9 +3,9 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../src/base/errors.ts';
-import { inClusterConnection, type Environment } from '../../src/kube/config/connection.ts';
-import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { inClusterConnection, type Environment } from '../src/config/connection.ts';
+import { kubeconfigConnection } from '../src/config/kubeconfig.ts';
 
 async function folder(t: TestContext): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'holdfast-kubeconfig-'));

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { KubeClient } from '../../src/kube/kube-client.ts';
-import { lead, type WhileLeading } from '../../src/kube/election/leader-election.ts';
-import type { LeaseTimes } from '../../src/kube/election/lease.ts';
-import { eventually } from '../support/haproxy.ts';
+import { KubeClient } from '../src/kube-client.ts';
+import { lead, type WhileLeading } from '../src/election/leader-election.ts';
+import type { LeaseTimes } from '../src/election/lease.ts';
+import { eventually } from '../../router/test/haproxy.ts';
 import { fakeApi, type FakeApi } from './fake-api.ts';
 import { FakeLeases } from './fake-leases.ts';
 

@@ -9,9 +9,9 @@ import {
 } from 'node:http2';
 import { connect, createServer as createRelay, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { KubeClient } from '../../src/kube/kube-client.ts';
-import { KubeUnreachable } from '../../src/kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import { KubeClient } from '../src/kube-client.ts';
+import { KubeUnreachable } from '../src/kube-error.ts';
+import { RESOURCE_TYPES } from '../src/kube-object.ts';
 
 const REF = { namespace: 'shop', name: 'lease' };
 

@@ -5,9 +5,9 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import type { KubeConnection } from '../../src/kube/config/connection.ts';
-import { KubeClient } from '../../src/kube/kube-client.ts';
-import { HOST_NAME, makeCertificate } from '../support/certificates.ts';
+import type { KubeConnection } from '../src/config/connection.ts';
+import { KubeClient } from '../src/kube-client.ts';
+import { HOST_NAME, makeCertificate } from '../../testing/src/certificates.ts';
 import { fakeApi, json } from './fake-api.ts';
 
 const HOST = '127.0.0.1';

@@ -1,8 +1,8 @@
 /** A fake API server with ConfigMaps, in which a test can interfere with every list and watch. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { Informer, type InformerTiming } from '../../src/kube/watch/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
+import { Informer, type InformerTiming } from '../src/watch/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../src/kube-object.ts';
 import { fakeApi, json, listOf, type Asked, type FakeApi } from './fake-api.ts';
 
 export type Interference = (asked: Asked, response: ServerResponse) => boolean;

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { cacheFolder, repository, runScript } from '../cluster/run-script.ts';
+import { cacheFolder, repository, runScript } from '../../../test/cluster/run-script.ts';
 
 /** The package is only unpacked, because installing it would start a server on every interface. */
 const UNPACK = `mkdir -p "$1" && cd "$(mktemp -d "$1.XXXXXX")" && trap 'rm -r "$PWD"' EXIT &&
@@ -12,7 +12,7 @@ const UNPACK = `mkdir -p "$1" && cd "$(mktemp -d "$1.XXXXXX")" && trap 'rm -r "$
 
 /** The runner calls this beforehand, because the sandboxes have no network. */
 export async function fetchPrometheus(testFiles: readonly string[]): Promise<void> {
-  if (testFiles.some((file) => file.startsWith('test/metrics/'))) await prometheusProgram('promtool');
+  if (testFiles.some((file) => file.startsWith('e2e/machine/metrics/'))) await prometheusProgram('promtool');
 }
 
 /** Returns a program's path, and unpacks the package the first time. */

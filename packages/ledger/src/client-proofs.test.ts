@@ -5,7 +5,7 @@ import {
   sampleCheckpoint,
   sampleEntries,
   sampleProofs,
-} from '../../test/ledger/sample-log.ts';
+} from '../test/sample-log.ts';
 import { LedgerProofError, verifyConsistency, verifyInclusion } from './client/index.ts';
 
 const entries = sampleEntries(['a', 'b', '-c', 'd', 'e', 'f', 'g']);

@@ -1,6 +1,6 @@
 /** Describes a log whose state in the database does not extend what was signed. Pure. */
-import { OperationError } from '../base/errors.ts';
-import { counted } from '../base/format.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { counted } from '../../base/src/format.ts';
 
 export interface Divergence {
   readonly log: string;

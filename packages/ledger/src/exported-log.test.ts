@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { openCheckpoint, parseCheckpoint } from './checkpoint.ts';
 import { readExport } from './exported-log.ts';
 import { LogCheck } from './log-check.ts';
-import { SAMPLE_PUBLIC_KEY, sampleCheckpoint, sampleEntries } from '../../test/ledger/sample-log.ts';
+import { SAMPLE_PUBLIC_KEY, sampleCheckpoint, sampleEntries } from '../test/sample-log.ts';
 
 const logs = fc
   .array(fc.string({ unit: 'binary', maxLength: 12 }), { minLength: 1, maxLength: 5 })

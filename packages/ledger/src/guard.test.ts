@@ -16,7 +16,7 @@ import {
   sampleEntries,
   sampleProofs,
   sampleTree,
-} from '../../test/ledger/sample-log.ts';
+} from '../test/sample-log.ts';
 
 const LOG = 'transfers';
 const treeOf = (payloads: readonly string[]) => sampleTree(sampleEntries(payloads));

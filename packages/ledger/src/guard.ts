@@ -10,8 +10,8 @@
  */
 import type { KeyObject } from 'node:crypto';
 import pLimit from 'p-limit';
-import { messageOf, OperationError } from '../base/errors.ts';
-import { sleep } from '../base/sleep.ts';
+import { messageOf, OperationError } from '../../base/src/errors.ts';
+import { sleep } from '../../base/src/sleep.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
 import { haltReason, LogChanged, type Divergence } from './divergence.ts';

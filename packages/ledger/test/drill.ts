@@ -1,11 +1,11 @@
 /** A drill in which clients append over HTTP and in transactions, and others read, while faults are injected. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import type { Entry, Receipt } from '../../src/ledger/entry.ts';
-import { itemTable } from '../../src/database/ledger-tables.ts';
-import { eventually } from '../support/haproxy.ts';
-import { randomFrom } from '../support/random.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import type { Entry, Receipt } from '../src/entry.ts';
+import { itemTable } from '../../mariadb/src/ledger-tables.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { randomFrom } from '../../testing/src/random.ts';
 import { History } from './history.ts';
 import type { LedgerProcesses } from './ledger-processes.ts';
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { entryTable } from '../../src/database/ledger-tables.ts';
-import { startGalera } from '../migration/galera.ts';
-import { eventually } from '../support/haproxy.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { entryTable } from '../../mariadb/src/ledger-tables.ts';
+import { startGalera } from '../../migrator/test/galera.ts';
+import { eventually } from '../../router/test/haproxy.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 test('an acknowledged entry is readable through a lagging server', async () => {

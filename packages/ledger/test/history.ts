@@ -2,9 +2,9 @@
  * Records what clients have seen of a log, and checks each guarantee of docs/guides/ledger.md against the final log. Pure,
  * except for the clock.
  */
-import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
-import type { Entry, Receipt } from '../../src/ledger/entry.ts';
-import { LogCheck } from '../../src/ledger/log-check.ts';
+import { parseCheckpoint } from '../src/checkpoint.ts';
+import type { Entry, Receipt } from '../src/entry.ts';
+import { LogCheck } from '../src/log-check.ts';
 
 interface Acknowledged {
   readonly key: string;

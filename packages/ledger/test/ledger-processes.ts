@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Ledger } from '../../src/ledger/client/ledger.ts';
-import { eraseToken } from '../../src/ledger/erase-token.ts';
-import { eventually } from '../support/haproxy.ts';
-import { keepLog } from '../support/kept-logs.ts';
-import { freePort } from '../support/free-port.ts';
-import { program } from '../support/programs.ts';
+import { Ledger } from '../src/client/ledger.ts';
+import { eraseToken } from '../src/erase-token.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { keepLog } from '../../testing/src/kept-logs.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { program } from '../../testing/src/programs.ts';
 
 const TOKEN = 'a token of this test alone';
 export const SEED = Buffer.alloc(32, 3).toString('base64url');

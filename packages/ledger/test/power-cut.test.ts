@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { countOf } from '../migration/counts.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { OwnDisk } from '../support/own-disk.ts';
-import { soak } from '../support/soak.ts';
+import { countOf } from '../../migrator/test/counts.ts';
+import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { OwnDisk } from '../../testing/src/own-disk.ts';
+import { soak } from '../../testing/src/soak.ts';
 import { runDrill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 

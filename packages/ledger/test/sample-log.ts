@@ -1,8 +1,8 @@
 /** Builds logs in memory, for tests. */
-import { signCheckpoint, signingKey, verifierKey } from '../../src/ledger/checkpoint.ts';
-import { entryLeaf, payloadHash, timeText, type Entry } from '../../src/ledger/entry.ts';
-import { EMPTY_TREE, grow, treeRoot, type GrowingTree } from '../../src/ledger/merkle/growing-tree.ts';
-import { ProofMaker } from '../../src/ledger/merkle/proofs.ts';
+import { signCheckpoint, signingKey, verifierKey } from '../src/checkpoint.ts';
+import { entryLeaf, payloadHash, timeText, type Entry } from '../src/entry.ts';
+import { EMPTY_TREE, grow, treeRoot, type GrowingTree } from '../src/merkle/growing-tree.ts';
+import { ProofMaker } from '../src/merkle/proofs.ts';
 
 export const SAMPLE_KEY = signingKey(Buffer.alloc(32, 7).toString('base64url'));
 export const SAMPLE_ORIGIN = 'shop/transfers';

@@ -17,19 +17,19 @@ import {
   type Entry,
   type Ledger,
   type NewEntry,
-} from '../../src/ledger/client/index.ts';
+} from '../src/client/index.ts';
 import {
   AWAIT_SUBMISSION,
   entryTable,
   headTable,
   itemTable,
   sequencerTable,
-} from '../../src/database/ledger-tables.ts';
-import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
-import { eventually } from '../support/haproxy.ts';
-import { freePort } from '../support/free-port.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { soak } from '../support/soak.ts';
+} from '../../mariadb/src/ledger-tables.ts';
+import { TOKEN_HEADER } from '../src/service/forward.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { soak } from '../../testing/src/soak.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 describe('the ledger', () => {

@@ -7,17 +7,17 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { TAG_VARIABLE } from '../../src/base/process-identity.ts';
-import { controlClient } from '../../src/client/machine/control-client.ts';
+import { TAG_VARIABLE } from '../../base/src/process-identity.ts';
+import { controlClient } from '../src/client/control-client.ts';
 import {
   controlSocket,
   stateFolder,
   type StateFolder,
-} from '../../src/platform/machine/state/state-folder.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { eventually } from './haproxy.ts';
-import { keepLog } from './kept-logs.ts';
-import { program } from './programs.ts';
+} from '../src/platform/state/state-folder.ts';
+import type { Status } from '../../engine/src/platform/status.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { keepLog } from '../../testing/src/kept-logs.ts';
+import { program } from '../../testing/src/programs.ts';
 
 /** A command that runs longer than this is killed, and the test fails, in ms. */
 export const VERB_TIMEOUT_MS = 60_000;

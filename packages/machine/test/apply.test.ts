@@ -1,10 +1,10 @@
 /** `up` again after a change in the file: what changed is done, without a failed request, and nothing else. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { services } from '../support/services.ts';
-import { ask, Load } from '../routing/load.ts';
-import { callAll, type Counted } from './support.ts';
+import { AppFolder } from './app-folder.ts';
+import { services } from '../../testing/src/services.ts';
+import { ask, Load } from '../../router/test/load.ts';
+import { callAll, type Counted } from './running-app.ts';
 
 const counter = JSON.stringify(services.counter);
 const file = `name: app

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import type { Explanation } from '../../src/routing/explain.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import type { Explanation } from '../../router/src/explain.ts';
+import { AppFolder, killNow } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { services } from '../../testing/src/services.ts';
 import { breaks, CounterLoad } from './counter-load.ts';
-import { instanceOf, statusWhen } from './support.ts';
+import { instanceOf, statusWhen } from './running-services.ts';
 
 const COUNTERS = `name: app
 services:

@@ -2,11 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { adminUser, migratorUser } from '../../src/database/accounts.ts';
-import { connectionUrl } from '../../src/database/connection-url.ts';
-import { isPausedByCopy } from '../../src/database/server-error.ts';
-import type { MemberStatus } from '../../src/platform/status.ts';
-import { until } from '../database/command.ts';
+import { adminUser, migratorUser } from '../../mariadb/src/accounts.ts';
+import { connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { isPausedByCopy } from '../../mariadb/src/server-error.ts';
+import type { MemberStatus } from '../../engine/src/platform/status.ts';
+import { until } from '../../testing/src/command.ts';
 import type { AppFolder } from './app-folder.ts';
 
 export async function membersOf(app: AppFolder): Promise<readonly MemberStatus[]> {

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
-import { askAs } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { quoted, services } from '../support/services.ts';
-import { instanceOf, pidChanges, serviceOf, statusWhen } from './support.ts';
-import { soak } from '../support/soak.ts';
+import { controlSocket } from '../src/platform/state/state-folder.ts';
+import { askAs } from '../../router/test/load.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { quoted, services } from '../../testing/src/services.ts';
+import { instanceOf, pidChanges, serviceOf, statusWhen } from './running-services.ts';
+import { soak } from '../../testing/src/soak.ts';
 
 const withService = (run: string, start = '10s'): string => `name: shop
 services:
@@ -19,7 +19,7 @@ routes: { /: shop, /extra: extra }
 
 test('a crash-looping service is reported while the others keep running, and a release that crashes is rolled back', async () => {
   const fixture = (name: string): string =>
-    `await import(${JSON.stringify(import.meta.resolve(`../fixtures/${name}.ts`))});\n`;
+    `await import(${JSON.stringify(import.meta.resolve(`../../testing/fixtures/${name}.ts`))});\n`;
   await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
     files: { 'extra.mjs': fixture('crashing') },
   });

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rotatedLog, sizeOf } from '../../src/platform/machine/processes/log-file.ts';
-import { ask } from '../routing/load.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
+import { rotatedLog, sizeOf } from '../src/platform/processes/log-file.ts';
+import { ask } from '../../router/test/load.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { services } from '../../testing/src/services.ts';
 
 const CHATTY = `name: chatty
 services:

@@ -9,13 +9,13 @@ import { existsSync } from 'node:fs';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { splitWords } from '../../src/app/init/compose/shell-words.ts';
-import { callAll } from '../machine/support.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { copyOfProgram } from '../support/released.ts';
-import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
+import { splitWords } from '../../init/src/compose/shell-words.ts';
+import { callAll } from './running-app.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { copyOfProgram } from '../../testing/src/released.ts';
+import { services } from '../../testing/src/services.ts';
+import { soak } from '../../testing/src/soak.ts';
 
 const FILE = `name: shop
 services:

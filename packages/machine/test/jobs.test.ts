@@ -1,17 +1,17 @@
-/** Scheduled jobs on a machine. Their decisions are tested with a simulated clock in src/controller/phases/jobs.test.ts. */
+/** Scheduled jobs on a machine. Their decisions are tested with a simulated clock in packages/engine/src/controller/phases/jobs.test.ts. */
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readIfThere } from '../../src/base/files.ts';
-import { sleep } from '../../src/base/sleep.ts';
-import type { JobResult, JobStatus } from '../../src/platform/job-status.ts';
-import { JobFiles } from '../../src/platform/machine/jobs/job-files.ts';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { soak } from '../support/soak.ts';
-import { statusWhen } from './support.ts';
+import { readIfThere } from '../../base/src/files.ts';
+import { sleep } from '../../base/src/sleep.ts';
+import type { JobResult, JobStatus } from '../../engine/src/platform/job-status.ts';
+import { JobFiles } from '../src/platform/jobs/job-files.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { services } from '../../testing/src/services.ts';
+import { soak } from '../../testing/src/soak.ts';
+import { statusWhen } from './running-services.ts';
 
 /** It notes each start, waits for the file `verdict`, and exits with its content. */
 const GATED =

@@ -7,12 +7,12 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { randomFrom } from '../support/random.ts';
-import { services } from '../support/services.ts';
-import { callAll, connectToDatabase, Watch } from './support.ts';
-import { soak } from '../support/soak.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { randomFrom } from '../../testing/src/random.ts';
+import { services } from '../../testing/src/services.ts';
+import { callAll, connectToDatabase, Watch } from './running-app.ts';
+import { soak } from '../../testing/src/soak.ts';
 
 const rounds = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 1);
 const random = randomFrom(Number(process.env['HOLDFAST_SEED'] ?? 1));

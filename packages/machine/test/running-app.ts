@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { adminUser } from '../../src/database/accounts.ts';
-import type { AppFolder } from '../support/app-folder.ts';
-import { askAs } from '../routing/load.ts';
-import { LoadLoop } from '../support/load-loop.ts';
+import { adminUser } from '../../mariadb/src/accounts.ts';
+import type { AppFolder } from './app-folder.ts';
+import { askAs } from '../../router/test/load.ts';
+import { LoadLoop } from '../../testing/src/load-loop.ts';
 
 /** What `counter` answers. */
 export interface Counted {

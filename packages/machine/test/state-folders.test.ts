@@ -7,12 +7,12 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { leaseIn, MachineDataRecord } from '../../src/platform/machine/database/data-record.ts';
-import { migrateLayout } from '../../src/platform/machine/database/database-layout.ts';
-import { fileStateStore } from '../../src/platform/machine/state/file-state-store.ts';
-import { openStateFolder } from '../../src/platform/machine/state/open-state-folder.ts';
-import { stateFolder } from '../../src/platform/machine/state/state-folder.ts';
-import { STATE_VERSION, stateVersion } from '../../src/platform/machine/state/state-version.ts';
+import { leaseIn, MachineDataRecord } from '../src/platform/database/data-record.ts';
+import { migrateLayout } from '../src/platform/database/database-layout.ts';
+import { fileStateStore } from '../src/platform/state/file-state-store.ts';
+import { openStateFolder } from '../src/platform/state/open-state-folder.ts';
+import { stateFolder } from '../src/platform/state/state-folder.ts';
+import { STATE_VERSION, stateVersion } from '../src/platform/state/state-version.ts';
 import stored from './state-folders.json' with { type: 'json' };
 
 for (const [release, topology, primary] of [

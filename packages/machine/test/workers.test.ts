@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../support/app-folder.ts';
-import { eventually } from '../support/haproxy.ts';
-import { services } from '../support/services.ts';
-import { instanceOf, statusWhen } from './support.ts';
+import { AppFolder } from './app-folder.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { services } from '../../testing/src/services.ts';
+import { instanceOf, statusWhen } from './running-services.ts';
 
 const WORKER = `process.on('SIGTERM', () => {
   require('node:fs').writeFileSync(process.env.INSTANCE, String(process.env.PORT));

@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { syncTablePrivileges } from '../../src/database/sync-table-privileges.ts';
-import { accountsDigest, type AccountFiles } from '../../src/database/agent/account-files.ts';
-import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
-import { freePort } from '../support/free-port.ts';
-import { databaseAnswers } from '../support/mariadb.ts';
-import { startVerb, until, type Verb } from './command.ts';
+import { connectionOptions, connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { syncTablePrivileges } from '../../mariadb/src/sync-table-privileges.ts';
+import { accountsDigest, type AccountFiles } from '../src/agent/account-files.ts';
+import { agentStateSchema, type AgentState } from '../src/agent/agent-state.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { databaseAnswers } from './mariadb.ts';
+import { startVerb, until, type Verb } from '../../testing/src/command.ts';
 
 const never = new AbortController().signal;
 const accounts = {

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { ApplyBlockers } from '../../src/database/replication/apply-blockers.ts';
-import { lockHolders } from '../../src/database/replication/lock-holders.ts';
-import { ServerSession } from '../../src/database/server/server-session.ts';
-import { testAccounts, type TestServer } from '../support/mariadb.ts';
-import { startReplicated, type ReplicatedServers } from '../support/replicated-mariadb.ts';
-import { until } from './command.ts';
+import { ApplyBlockers } from '../src/replication/apply-blockers.ts';
+import { lockHolders } from '../src/replication/lock-holders.ts';
+import { ServerSession } from '../../mariadb/src/server/server-session.ts';
+import { testAccounts, type TestServer } from './mariadb.ts';
+import { startReplicated, type ReplicatedServers } from './replicated-mariadb.ts';
+import { until } from '../../testing/src/command.ts';
 
 const TIMEOUT = 60_000;
 let servers: ReplicatedServers;

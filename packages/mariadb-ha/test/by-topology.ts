@@ -1,10 +1,10 @@
 /** Helpers for tests that change a database's topology. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../src/database/several-servers.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
+import type { SeveralServers } from '../../mariadb/src/several-servers.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { until } from './command.ts';
+import { until } from '../../testing/src/command.ts';
 
 /** Starts all servers, with the table that clients write to. */
 export async function begin(database: ReplicatedDatabase): Promise<void> {

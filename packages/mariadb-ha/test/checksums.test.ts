@@ -1,18 +1,18 @@
 /** The checksums of rows and definitions, on a real server: the smallest change is found, and ranges cover each row once. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { checksumOf, COMPARING_SESSION, rangesOf } from '../../src/database/compare/checksums.ts';
-import type { ComparedTable } from '../../src/database/compare/compared-table.ts';
-import { describeRange } from '../../src/database/compare/key-range.ts';
+import { checksumOf, COMPARING_SESSION, rangesOf } from '../../mariadb/src/compare/checksums.ts';
+import type { ComparedTable } from '../../mariadb/src/compare/compared-table.ts';
+import { describeRange } from '../../mariadb/src/compare/key-range.ts';
 import {
   describeTable,
   differingObjects,
   listTables,
   objectDefinitions,
   tableDefinition,
-} from '../../src/database/compare/read-objects.ts';
-import { ServerSession } from '../../src/database/server/server-session.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+} from '../../mariadb/src/compare/read-objects.ts';
+import { ServerSession } from '../../mariadb/src/server/server-session.ts';
+import { startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 
 let server: TestServer;
 let session: ServerSession;

@@ -8,14 +8,14 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
+import { sequenceOf } from '../src/replication/gtid.ts';
+import type { DatabaseLease } from '../src/cluster/lease.ts';
 import { begin, deafenReplicas, endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
 import { keepsWrites, keepsWritesThrough, type WorkUnderWrites } from './under-writes.ts';
-import { until } from './command.ts';
+import { until } from '../../testing/src/command.ts';
 import type { Writers } from './writers.ts';
 
 /** Longer than the lease lasts without a renewal, in ms. */

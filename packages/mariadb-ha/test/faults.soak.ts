@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
-import { randomFrom, type Random } from '../support/random.ts';
-import { runDrill, type Drill } from '../ledger/drill.ts';
-import { LedgerProcesses } from '../ledger/ledger-processes.ts';
+import type { DatabaseLease } from '../src/cluster/lease.ts';
+import { randomFrom, type Random } from '../../testing/src/random.ts';
+import { runDrill, type Drill } from '../../ledger/test/drill.ts';
+import { LedgerProcesses } from '../../ledger/test/ledger-processes.ts';
 import { asMigrator } from './by-topology.ts';
 import type { WriteAddress } from './clients/write-address.ts';
 import type { Writers } from './writers.ts';

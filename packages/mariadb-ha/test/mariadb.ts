@@ -9,14 +9,14 @@ import { constants, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { accountsSql, adminUser, type DatabaseAccounts } from '../../src/database/accounts.ts';
-import { connectionUrl } from '../../src/database/connection-url.ts';
-import { emptyTemporaryFolder, initialiseDataFolder } from '../../src/database/server/data-folder.ts';
-import { probeDatabase } from '../../src/database/probe.ts';
-import { requireProgram } from '../../src/base/programs.ts';
-import { serverConfig, type ServerConfig } from '../../src/database/server/server-config.ts';
-import { keepLog } from './kept-logs.ts';
-import { freePort } from './free-port.ts';
+import { accountsSql, adminUser, type DatabaseAccounts } from '../../mariadb/src/accounts.ts';
+import { connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { emptyTemporaryFolder, initialiseDataFolder } from '../src/server/data-folder.ts';
+import { probeDatabase } from '../../mariadb/src/probe.ts';
+import { requireProgram } from '../../base/src/programs.ts';
+import { serverConfig, type ServerConfig } from '../src/server/server-config.ts';
+import { keepLog } from '../../testing/src/kept-logs.ts';
+import { freePort } from '../../testing/src/free-port.ts';
 
 export interface TestServer {
   /** The server's own folder. */

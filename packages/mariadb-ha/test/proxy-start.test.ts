@@ -11,12 +11,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
-import { addressCommands, type ProxySpec } from '../../src/database/cluster/proxy-config.ts';
-import { writeProxyFiles } from '../../src/database/cluster/proxy-files.ts';
-import { startTool } from '../../src/database/server/tools.ts';
-import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { addressCommands, type ProxySpec } from '../src/cluster/proxy-config.ts';
+import { writeProxyFiles } from '../src/cluster/proxy-files.ts';
+import { startTool } from '../../mariadb/src/server/tools.ts';
+import { RuntimeSocket } from '../../base/src/haproxy/runtime-socket.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../../router/test/haproxy.ts';
 
 const PRIMARY = 'db-2';
 const NOBODY = '';

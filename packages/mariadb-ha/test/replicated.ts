@@ -4,16 +4,16 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { SeveralServers } from '../../src/database/several-servers.ts';
-import { connectionUrl } from '../../src/database/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
-import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
-import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
-import type { MemberState } from '../../src/database/cluster/member.ts';
-import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
-import { keepLog } from '../support/kept-logs.ts';
+import type { SeveralServers } from '../../mariadb/src/several-servers.ts';
+import { connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
+import { FileLeaseStore } from '../src/cluster/file-lease-store.ts';
+import type { DatabaseLease } from '../src/cluster/lease.ts';
+import type { MemberState } from '../src/cluster/member.ts';
+import { isAlive, type ProcessIdentity } from '../../base/src/process-identity.ts';
+import { keepLog } from '../../testing/src/kept-logs.ts';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
-import { startVerb, until, type Verb } from './command.ts';
+import { startVerb, until, type Verb } from '../../testing/src/command.ts';
 
 const RESTART_AFTER = 500;
 const SERVICE = 'holdfast-service-app';

@@ -4,15 +4,15 @@ import { mkdir, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DatabaseSettings } from '../../src/database/settings/setting-notation.ts';
-import { nameRefusal, refusedSettings } from '../../src/app/validation/refused-settings.ts';
-import { UserError } from '../../src/base/errors.ts';
-import { withTemporaryServer } from '../../src/database/server/temporary-server.ts';
-import { checkSettings } from '../../src/database/settings/check-settings.ts';
-import { needsRestart } from '../../src/database/settings/restart-settings.ts';
-import { setVariables } from '../../src/database/settings/set-variables.ts';
+import type { DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
+import { nameRefusal, refusedSettings } from '../../spec/src/validation/refused-settings.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { withTemporaryServer } from '../../mariadb/src/server/temporary-server.ts';
+import { checkSettings } from '../../mariadb/src/settings/check-settings.ts';
+import { needsRestart } from '../../mariadb/src/settings/restart-settings.ts';
+import { setVariables } from '../../mariadb/src/settings/set-variables.ts';
 import { COMMONLY_TUNED } from './commonly-tuned.ts';
-import { ALL_SERIES, InstalledMariadb } from '../support/installed-mariadb.ts';
+import { ALL_SERIES, InstalledMariadb } from '../../testing/src/installed-mariadb.ts';
 
 /** The variables that have a global value, and can be set in some way. */
 const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed, VARIABLE_TYPE AS type

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
+import { failoverReadiness } from '../src/cluster/failover-readiness.ts';
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { rolesOf, standbyIsDonor } from './roles.ts';
 import { keepsWrites, keepsWritesThrough, underWrites } from './under-writes.ts';
-import { until } from './command.ts';
+import { until } from '../../testing/src/command.ts';
 import { redundant, spoilVolume, whileDown } from './volumes.ts';
 
 for (const [topology, differences] of [

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { guardDonor } from '../../src/database/galera/hung-donor.ts';
-import type { MemberServer } from '../../src/database/cluster/member.ts';
-import { ServerSession } from '../../src/database/server/server-session.ts';
+import { guardDonor } from '../src/galera/hung-donor.ts';
+import type { MemberServer } from '../src/cluster/member.ts';
+import { ServerSession } from '../../mariadb/src/server/server-session.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './command.ts';
+import { until } from '../../testing/src/command.ts';
 
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };
 const TIMEOUT = 60_000;

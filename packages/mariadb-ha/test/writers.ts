@@ -4,12 +4,12 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
-import { inTime } from './command.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import type { DatabaseLease } from '../src/cluster/lease.ts';
+import { inTime } from '../../testing/src/command.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { LoadLoop } from '../support/load-loop.ts';
-import { WriteLog, type Write as LoggedWrite } from '../support/write-log.ts';
+import { LoadLoop } from '../../testing/src/load-loop.ts';
+import { WriteLog, type Write as LoggedWrite } from '../../mariadb/test/write-log.ts';
 
 interface Target {
   readonly server: string;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { connectionOptions, connectionUrl, parseConnectionUrl, redacted } from './connection-url.ts';
-import { UserError } from '../base/errors.ts';
+import { UserError } from '../../base/src/errors.ts';
 
 const text = fc.string({ unit: 'grapheme' });
 const target = fc.record(

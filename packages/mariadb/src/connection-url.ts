@@ -5,8 +5,8 @@
  */
 
 import type { ConnectionOptions, SslOptions } from 'mysql2';
-import { hostAndPort, socketHost } from '../base/host-and-port.ts';
-import { UserError } from '../base/errors.ts';
+import { hostAndPort, socketHost } from '../../base/src/host-and-port.ts';
+import { UserError } from '../../base/src/errors.ts';
 import { tlsModeOf, type TlsMode } from './tls-parameters.ts';
 
 export interface ConnectionTarget {

@@ -1,6 +1,6 @@
 /** A Galera donor rejects schema changes at the end of a clone or base backup, before they have done anything. */
-import { pollUntil } from '../../base/poll.ts';
-import { isPausedByCopy } from '../server-error.ts';
+import { pollUntil } from '../../base/src/poll.ts';
+import { isPausedByCopy } from './server-error.ts';
 
 /** This outlasts a pause, because a donor that pauses for more than 15 s is restarted. */
 const WAIT = { interval: 200, timeout: 20_000 };

@@ -4,8 +4,8 @@
  */
 
 import { createConnection, type Connection } from 'mysql2/promise';
-import { defined } from '../base/defined.ts';
-import type { LimitUse } from '../base/limit-use.ts';
+import { defined } from '../../base/src/defined.ts';
+import type { LimitUse } from '../../base/src/limit-use.ts';
 import { skipCausalReads } from './causal-reads.ts';
 import { connectionOptions } from './connection-url.ts';
 import { errorNumber } from './server-error.ts';

@@ -3,8 +3,8 @@
  * `waitForDatabase` is the simplest such wait.
  */
 
-import { OperationError } from '../base/errors.ts';
-import { sleepOrThrow } from '../base/sleep.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { sleepOrThrow } from '../../base/src/sleep.ts';
 import { redacted } from './connection-url.ts';
 import { probeDatabase } from './probe.ts';
 

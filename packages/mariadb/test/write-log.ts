@@ -1,6 +1,6 @@
 /** The record of numbered writes and their outcomes, kept outside the database that takes them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorNumber } from '../../src/database/server-error.ts';
+import { errorNumber } from '../src/server-error.ts';
 
 export interface Write {
   readonly id: number;

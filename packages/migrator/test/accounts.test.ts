@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import { previewMigrations } from '../../src/migration/preview.ts';
-import { runMigrations } from '../../src/migration/run/run.ts';
-import { verifySchema } from '../../src/migration/verify.ts';
+import { lintMigrations } from '../src/lint/lint-migrations.ts';
+import { previewMigrations } from '../src/preview.ts';
+import { runMigrations } from '../src/run/run.ts';
+import { verifySchema } from '../src/verify.ts';
 import { lintFolder } from './lint-folder.ts';
 import { isMariadb11, setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 

@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { UserError } from '../../src/base/errors.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { flywayChecksum } from '../../src/migration/adopt/flyway-checksum.ts';
-import { readFlywayChecksums, readForeignHistory } from '../../src/migration/adopt/read-foreign-history.ts';
-import { adoptHistory } from '../../src/migration/adopt/decide.ts';
-import { readMigrations } from '../../src/migration/files/source.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { flywayChecksum } from '../src/adopt/flyway-checksum.ts';
+import { readFlywayChecksums, readForeignHistory } from '../src/adopt/read-foreign-history.ts';
+import { adoptHistory } from '../src/adopt/decide.ts';
+import { readMigrations } from '../src/files/source.ts';
 import { sharedServer } from './support.ts';
 
 const server = await sharedServer();

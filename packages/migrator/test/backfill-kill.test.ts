@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { readMigrations } from '../../src/migration/files/source.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { readMigrations } from '../src/files/source.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 import { countOf, seeded } from './counts.ts';
 import { endRun, endRuns, folderOf, remove } from './kill-rig.ts';
 import { withDatabase, withFilledDatabase, type TestDatabase } from './support.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import type { MigrationSet } from '../src/files/migration-set.ts';
+import type { MigrationProgress } from '../src/progress.ts';
 import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type ResultSetHeader } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import type { MigrationProgress } from '../src/progress.ts';
 import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
+import type { MigrationSet } from '../src/files/migration-set.ts';
 
 /** Thrown to simulate a kill. */
 export class Killed extends Error {}

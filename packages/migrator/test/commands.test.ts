@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { startVerb, until, type Verb } from '../database/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { startVerb, until, type Verb } from '../../testing/src/command.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 
 const members = { 'V1__members.sql': 'CREATE TABLE member (id INT PRIMARY KEY);' };
 const set = {

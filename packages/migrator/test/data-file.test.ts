@@ -5,8 +5,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startVerb } from '../database/command.ts';
-import { startMariadb, testAccounts } from '../support/mariadb.ts';
+import { startVerb } from '../../testing/src/command.ts';
+import { startMariadb, testAccounts } from '../../mariadb-ha/test/mariadb.ts';
 import { countOf } from './counts.ts';
 import { withFilledDatabase } from './support.ts';
 

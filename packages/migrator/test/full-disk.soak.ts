@@ -8,10 +8,10 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { MigrationFailure } from '../../src/migration/migration-failure.ts';
-import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { MigrationFailure } from '../src/migration-failure.ts';
+import type { MigrationSet } from '../src/files/migration-set.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 import { diskObstacle, mountSmallDisk, type SmallDisk } from './small-disk.ts';
 import { setOf, withFilledDatabase, type TestDatabase } from './support.ts';
 

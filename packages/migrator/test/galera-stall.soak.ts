@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import { runMigrations } from '../../src/migration/run/run.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { lintMigrations } from '../src/lint/lint-migrations.ts';
+import { runMigrations } from '../src/run/run.ts';
 import { startGalera, type GaleraCluster } from './galera.ts';
 import { lintFolder } from './lint-folder.ts';
 import { leaveAlone, setOf } from './support.ts';

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { requireProgram } from '../../src/base/programs.ts';
-import { freePort } from '../support/free-port.ts';
-import { startMariadb, testAccounts } from '../support/mariadb.ts';
+import { connectionOptions, connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { requireProgram } from '../../base/src/programs.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { startMariadb, testAccounts } from '../../mariadb-ha/test/mariadb.ts';
 
 export interface GaleraCluster extends AsyncDisposable {
   /** URLs of the application's database for the migrator, one for each node. */

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MigrationFailure } from '../../src/migration/migration-failure.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
+import { MigrationFailure } from '../src/migration-failure.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import type { MigrationProgress } from '../src/progress.ts';
 import { isMariadb11, setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';
 
 const server = await sharedServer();

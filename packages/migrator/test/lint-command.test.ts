@@ -5,9 +5,9 @@ import { mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { lintMigrations, type LintReport } from '../../src/migration/lint/lint-migrations.ts';
-import { parseRecording } from '../../src/migration/lint/recording.ts';
-import { startVerb, until } from '../database/command.ts';
+import { lintMigrations, type LintReport } from '../src/lint/lint-migrations.ts';
+import { parseRecording } from '../src/lint/recording.ts';
+import { startVerb, until } from '../../testing/src/command.ts';
 import { lintFolder } from './lint-folder.ts';
 import { isMariadb11, setOf, sharedServer, withDatabase } from './support.ts';
 

@@ -3,9 +3,9 @@
  * are the migrations folder, the folder for shadows, and optionally the dry-run cache.
  */
 
-import { isPermanentFailure } from '../../src/migration/migration-failure.ts';
-import { runMigrations } from '../../src/migration/run/run.ts';
-import { readMigrations } from '../../src/migration/files/source.ts';
+import { isPermanentFailure } from '../src/migration-failure.ts';
+import { runMigrations } from '../src/run/run.ts';
+import { readMigrations } from '../src/files/source.ts';
 
 const [folder = '', temporary = '', cache = ''] = process.argv.slice(2);
 await runMigrations({

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import type { StatementRecording } from '../../src/migration/lint/recording.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { lintMigrations } from '../src/lint/lint-migrations.ts';
+import type { StatementRecording } from '../src/lint/recording.ts';
 import { parameterValue, readCorpus, type CorpusChange } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
 import { recordedDuring } from './recorded.ts';

@@ -1,6 +1,6 @@
 /** Records an application's statements, as `migrate record` does. */
 
-import { recordStatements, type StatementRecord } from '../../src/migration/record/record-statements.ts';
+import { recordStatements, type StatementRecord } from '../src/record/record-statements.ts';
 
 /** Records for as long as `work` runs. `url` must be an administrator's. */
 export async function recordedDuring(url: string, work: () => Promise<void>): Promise<StatementRecord> {

@@ -5,9 +5,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { OperationError } from '../../src/base/errors.ts';
-import { MigrationFailure } from '../../src/migration/migration-failure.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { MigrationFailure } from '../src/migration-failure.ts';
+import { migrationStatus } from '../src/migration-status.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const server = await sharedServer();

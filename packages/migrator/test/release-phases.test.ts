@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tmpdir } from 'node:os';
-import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { waitForMigrations } from '../../src/migration/wait.ts';
+import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import type { MigrationProgress } from '../src/progress.ts';
+import { waitForMigrations } from '../src/wait.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperationError } from '../../src/base/errors.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import { until } from '../database/command.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import { until } from '../../testing/src/command.ts';
 import { setOf, sharedServer, withDatabase, withFilledDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../src/base/errors.ts';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { schemaFingerprint } from '../../src/migration/schema/fingerprint.ts';
-import { lockName } from '../../src/database/lock-name.ts';
-import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
+import { OperationError, UserError } from '../../base/src/errors.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { schemaFingerprint } from '../src/schema/fingerprint.ts';
+import { lockName } from '../../mariadb/src/lock-name.ts';
+import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
+import { migrationStatus } from '../src/migration-status.ts';
+import type { MigrationProgress } from '../src/progress.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const server = await sharedServer();

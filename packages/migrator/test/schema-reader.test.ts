@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { readSession } from '../../src/migration/connection/connect.ts';
-import { readLiveSettings } from '../../src/migration/shadow/live-settings.ts';
-import { dryRun, type DryRun } from '../../src/migration/shadow/dry-run.ts';
-import { startShadow } from '../../src/migration/shadow/shadow-server.ts';
-import { testAccounts } from '../support/mariadb.ts';
-import { migrationHistory } from '../../bench/migration-history.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { readSession } from '../src/connection/connect.ts';
+import { readLiveSettings } from '../src/shadow/live-settings.ts';
+import { dryRun, type DryRun } from '../src/shadow/dry-run.ts';
+import { startShadow } from '../src/shadow/shadow-server.ts';
+import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { migrationHistory } from '../../../bench/migration-history.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer } from './support.ts';
 

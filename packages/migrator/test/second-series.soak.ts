@@ -5,8 +5,8 @@
 
 import { readdir } from 'node:fs/promises';
 import { test } from 'node:test';
-import { passWith } from '../support/other-programs.ts';
-import { secondMariadb, secondSeries } from '../support/second-mariadb.ts';
+import { passWith } from '../../testing/src/other-programs.ts';
+import { secondMariadb, secondSeries } from '../../testing/src/second-mariadb.ts';
 import { countOf } from './counts.ts';
 
 test(`the migration guarantees hold on MariaDB ${secondSeries}`, async (context) => {

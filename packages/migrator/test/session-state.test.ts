@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
+import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -7,9 +7,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readMigrations } from '../../src/migration/files/source.ts';
-import { until } from '../database/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { readMigrations } from '../src/files/source.ts';
+import { until } from '../../testing/src/command.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';
 import { withFilledDatabase } from './support.ts';
 

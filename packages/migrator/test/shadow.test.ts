@@ -5,10 +5,10 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
-import { MigrationRefused } from '../../src/migration/migration-failure.ts';
-import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { verifySchema } from '../../src/migration/verify.ts';
-import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { MigrationRefused } from '../src/migration-failure.ts';
+import type { MigrationProgress } from '../src/progress.ts';
+import { verifySchema } from '../src/verify.ts';
+import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 import { isMariadb11, setOf, withDatabase } from './support.ts';
 
 let server: TestServer;

@@ -12,10 +12,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
-import { splitStatements } from '../../src/migration/sql/statements.ts';
-import { decodeText } from '../../src/migration/files/text.ts';
-import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { splitStatements } from '../src/sql/statements.ts';
+import { decodeText } from '../src/files/text.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 
 let server: TestServer;
 let admin: Connection;
@@ -170,7 +170,7 @@ test('the client and the splitter cut any mixture of strings, names, comments an
 });
 
 /** Reads a folder with a heap that is too small for more than a few copies of the data. */
-const reader = `import { readMigrations } from ${JSON.stringify(new URL('../../src/migration/files/source.ts', import.meta.url).href)};
+const reader = `import { readMigrations } from ${JSON.stringify(new URL('../src/files/source.ts', import.meta.url).href)};
 const { files } = await readMigrations(process.argv.at(-1));
 console.log(JSON.stringify(files.map(({ statements }) => [statements.length, statements.at(-1).line])));`;
 const heapMegabytes = 200;

@@ -1,13 +1,13 @@
 /** The migrator reads schemas the same way under any `sql_mode` of the server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readSchema } from '../../src/migration/schema/fingerprint.ts';
-import { readGrants } from '../../src/migration/schema/hidden-objects.ts';
-import { dumpSchema } from '../../src/migration/shadow/schema-dump.ts';
-import { testAccounts } from '../support/mariadb.ts';
+import { readSchema } from '../src/schema/fingerprint.ts';
+import { readGrants } from '../src/schema/hidden-objects.ts';
+import { dumpSchema } from '../src/shadow/schema-dump.ts';
+import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
-import { until } from '../database/command.ts';
+import { until } from '../../testing/src/command.ts';
 
 const server = await sharedServer(testAccounts, ['--sql-mode=ANSI_QUOTES,STRICT_TRANS_TABLES']);
 const shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };

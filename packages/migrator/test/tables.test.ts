@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
-import { tablesIn, tablesQuery } from '../../src/database/tables/read-tables.ts';
-import { storedTables } from '../../src/database/tables/stored-tables.ts';
-import { definedTable } from '../../src/database/tables/table-safety.ts';
-import { readSchema } from '../../src/migration/schema/fingerprint.ts';
-import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import { describeProgress } from '../../src/migration/progress.ts';
-import { verifySchema } from '../../src/migration/verify.ts';
-import { startVerb } from '../database/command.ts';
+import { tablesIn, tablesQuery } from '../../mariadb/src/tables/read-tables.ts';
+import { storedTables } from '../../mariadb/src/tables/stored-tables.ts';
+import { definedTable } from '../../mariadb/src/tables/table-safety.ts';
+import { readSchema } from '../src/schema/fingerprint.ts';
+import { lintMigrations } from '../src/lint/lint-migrations.ts';
+import { describeProgress } from '../src/progress.ts';
+import { verifySchema } from '../src/verify.ts';
+import { startVerb } from '../../testing/src/command.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
-import { migrationStatus } from '../../src/migration/migration-status.ts';
+import type { MigrationSet } from '../src/files/migration-set.ts';
+import { migrationStatus } from '../src/migration-status.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 
 const server = await sharedServer();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explainKey, routedKey, statefulServiceOf } from './explain.ts';
-import { slotOf } from '../protocol/slot.ts';
+import { slotOf } from '../../sessions/src/protocol/slot.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import type { UserKey } from '../protocol/options.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
 
 const table = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
 

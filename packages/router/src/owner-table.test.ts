@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { inSoak } from '../../test/support/soak.ts';
-import { OperationError } from '../base/errors.ts';
-import { slotOf, SLOTS } from '../protocol/slot.ts';
+import { inSoak } from '../../testing/src/soak.ts';
+import { OperationError } from '../../base/src/errors.ts';
+import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf, type OwnerTable } from './owner-table.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';

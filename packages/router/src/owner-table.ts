@@ -5,10 +5,10 @@
  */
 import { endianness } from 'node:os';
 import * as z from 'zod';
-import { defined } from '../base/defined.ts';
-import { OperationError } from '../base/errors.ts';
+import { defined } from '../../base/src/defined.ts';
+import { OperationError } from '../../base/src/errors.ts';
 import type { TableKind } from './options.ts';
-import { slotOf, SLOTS } from '../protocol/slot.ts';
+import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './slot-range.ts';
 
 /** The value of a slot without an owner. */

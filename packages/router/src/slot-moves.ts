@@ -5,7 +5,7 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { changedRanges, NOBODY, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../protocol/slot.ts';
+import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { eachCommonRange, type SlotRange } from './slot-range.ts';
 
 export interface SlotMoves {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Member } from '../protocol/handoff-table.ts';
+import type { Member } from '../../sessions/src/protocol/handoff-table.ts';
 import type { ReplicatedTable } from './handoff/replicated-table.ts';
 import { nextChange } from './handoff/next-change.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../protocol/slot.ts';
+import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import {
   latestLoss,
   movesOf,
@@ -18,7 +18,7 @@ import {
 import { maglevTable } from './tables/maglev.ts';
 import { equallyWeighted, type MakeTable } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import { inSoak } from '../../test/support/soak.ts';
+import { inSoak } from '../../testing/src/soak.ts';
 
 function scenes(
   counts: readonly number[],

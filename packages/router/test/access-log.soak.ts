@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { createConnection } from 'node:net';
 import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
-import { SLOTS } from '../../src/protocol/slot.ts';
-import type { StatefulSpec } from '../../src/routing/router/config/router-spec.ts';
-import { readCounters } from '../../src/routing/router/runtime/traffic-counters.ts';
-import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
+import { SLOTS } from '../../sessions/src/protocol/slot.ts';
+import type { StatefulSpec } from '../src/router/config/router-spec.ts';
+import { readCounters } from '../src/router/runtime/traffic-counters.ts';
+import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { makeAccountKey } from '../../src/routing/router/acme/account-key.ts';
-import { orderCertificate, RateLimited } from '../../src/routing/router/acme/order-certificate.ts';
-import { suggestedRenewal } from '../../src/routing/router/acme/renewal-information.ts';
-import { isOrderDue } from '../../src/routing/router/acme/renewal.ts';
-import { serve } from '../backup/stores/loopback.ts';
-import { makeCertificate } from '../support/certificates.ts';
+import { makeAccountKey } from '../src/router/acme/account-key.ts';
+import { orderCertificate, RateLimited } from '../src/router/acme/order-certificate.ts';
+import { suggestedRenewal } from '../src/router/acme/renewal-information.ts';
+import { isOrderDue } from '../src/router/acme/renewal.ts';
+import { serve } from '../../backup/test/stores/loopback.ts';
+import { makeCertificate } from '../../testing/src/certificates.ts';
 
 const { signal } = new AbortController();
 const HOUR = 3_600_000;

@@ -1,6 +1,6 @@
 /** Returns the run ids of a slot's owner and backup owner. */
-import type { ReplicatedTable } from '../../src/routing/handoff/replicated-table.ts';
-import { NOBODY } from '../../src/routing/owner-table.ts';
+import type { ReplicatedTable } from '../src/handoff/replicated-table.ts';
+import { NOBODY } from '../src/owner-table.ts';
 
 export interface Assignment {
   readonly owner: string | undefined;

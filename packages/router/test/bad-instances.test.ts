@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { Agent, createServer as createHttpServer, type ServerResponse } from 'node:http';
 import { createServer, type Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { askAs, Load } from './load.ts';
 
 let resources = new AsyncDisposableStack();

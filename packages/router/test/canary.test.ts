@@ -5,11 +5,11 @@ import { createServer, get, type ServerResponse } from 'node:http';
 import { createServer as createHttp2Server, type Http2ServerResponse } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { total } from '../../src/base/latency-buckets.ts';
-import { trafficBetween } from '../../src/controller/canary/counted-traffic.ts';
-import { CLIENT_GROUPS, slotOf, slotsOfShare } from '../../src/protocol/slot.ts';
-import type { BackendSpec, CanarySpec } from '../../src/routing/router/config/router-spec.ts';
-import { eventually, HOST, TestRouter } from '../support/haproxy.ts';
+import { total } from '../../base/src/latency-buckets.ts';
+import { trafficBetween } from '../../engine/src/controller/canary/counted-traffic.ts';
+import { CLIENT_GROUPS, slotOf, slotsOfShare } from '../../sessions/src/protocol/slot.ts';
+import type { BackendSpec, CanarySpec } from '../src/router/config/router-spec.ts';
+import { eventually, HOST, TestRouter } from './haproxy.ts';
 import { ask } from './load.ts';
 
 const USERS = Array.from({ length: 30 }, (_, n) => `user-${n}`);

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../src/protocol/options.ts';
-import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
-import type { Layout } from '../support/haproxy.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import type { BackendSpec } from '../src/router/config/router-spec.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
+import type { Layout } from './haproxy.ts';
 import { ask, type Answer } from './load.ts';
 
 let resources = new AsyncDisposableStack();

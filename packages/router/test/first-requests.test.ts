@@ -1,10 +1,10 @@
 /** A real HAProxy treats a browser's parallel first requests as one user, and explains why it rejects a key. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { UserKey } from '../../src/protocol/options.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ask, type Answer } from './load.ts';
 
 const KEYS: Readonly<Record<string, UserKey | undefined>> = {

@@ -12,17 +12,17 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { haproxyArguments, haproxyConfig } from '../../src/routing/router/config/haproxy-config.ts';
-import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
-import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { routeMap } from '../../src/routing/router/config/route-map.ts';
-import { changesFile, mapFile, ownerMap } from '../../src/routing/router/config/router-maps.ts';
-import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
-import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
-import { RouterFiles } from '../../src/routing/router/router-files.ts';
-import { keepLog } from './kept-logs.ts';
-import { Looks } from './looks.ts';
-import { freePort } from './free-port.ts';
+import { haproxyArguments, haproxyConfig } from '../src/router/config/haproxy-config.ts';
+import { HaproxyRouter } from '../src/router/runtime/haproxy-router.ts';
+import type { OwnerTable } from '../src/owner-table.ts';
+import { routeMap } from '../src/router/config/route-map.ts';
+import { changesFile, mapFile, ownerMap } from '../src/router/config/router-maps.ts';
+import type { RouterSpec } from '../src/router/config/router-spec.ts';
+import { RuntimeSocket } from '../../base/src/haproxy/runtime-socket.ts';
+import { RouterFiles } from '../src/router/router-files.ts';
+import { keepLog } from '../../testing/src/kept-logs.ts';
+import { Looks } from '../../testing/src/looks.ts';
+import { freePort } from '../../testing/src/free-port.ts';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */

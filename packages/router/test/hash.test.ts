@@ -5,10 +5,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { stickTableKey } from '../../src/routing/router/config/haproxy-backend.ts';
-import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { stickTableKey } from '../src/router/config/haproxy-backend.ts';
+import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { eventually, haproxyBinary, HOST } from './haproxy.ts';
 import { ask, asHeader } from './load.ts';
 
 const resources = new AsyncDisposableStack();

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { parseApp } from '../../src/app/parse.ts';
-import { routerSpec } from '../../src/platform/machine/routing/router-spec.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { ringTable } from '../../src/routing/tables/ring.ts';
-import { freePort } from '../support/free-port.ts';
-import { HOST, TestRouter } from '../support/haproxy.ts';
+import { parseApp } from '../../spec/src/parse.ts';
+import { routerSpec } from '../../machine/src/platform/routing/router-spec.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { ringTable } from '../src/tables/ring.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { HOST, TestRouter } from './haproxy.ts';
 import { askAs } from './load.ts';
 
 const SERVICES = ['web', 'sticky', 'handoff'];

@@ -5,21 +5,21 @@ import { Agent } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseApp } from '../../src/app/parse.ts';
-import { matches } from '../../src/routing/request-match.ts';
-import { defaultScenario } from '../../src/load/scenario/default-scenario.ts';
-import { answeredScenario } from '../../src/load/working-steps.ts';
-import { routerSpec } from '../../src/platform/machine/routing/router-spec.ts';
-import { sendSmokeRequest } from '../../src/platform/smoke-request.ts';
-import { slotOf } from '../../src/protocol/slot.ts';
-import { ownerOfSlot } from '../../src/routing/owner-table.ts';
-import { renewCertificate } from '../../src/routing/router/router-changes.ts';
-import { RouterFiles } from '../../src/routing/router/router-files.ts';
-import { SharedStickTables } from '../../src/routing/router/runtime/shared-stick-tables.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { makeCertificate, shownCertificate } from '../support/certificates.ts';
-import { freePort } from '../support/free-port.ts';
+import { parseApp } from '../../spec/src/parse.ts';
+import { matches } from '../src/request-match.ts';
+import { defaultScenario } from '../../drills/src/load/scenario/default-scenario.ts';
+import { answeredScenario } from '../../drills/src/load/working-steps.ts';
+import { routerSpec } from '../../machine/src/platform/routing/router-spec.ts';
+import { sendSmokeRequest } from '../../engine/src/platform/smoke-request.ts';
+import { slotOf } from '../../sessions/src/protocol/slot.ts';
+import { ownerOfSlot } from '../src/owner-table.ts';
+import { renewCertificate } from '../src/router/router-changes.ts';
+import { RouterFiles } from '../src/router/router-files.ts';
+import { SharedStickTables } from '../src/router/runtime/shared-stick-tables.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { makeCertificate, shownCertificate } from '../../testing/src/certificates.ts';
+import { freePort } from '../../testing/src/free-port.ts';
 import {
   eventually,
   HOST,
@@ -27,7 +27,7 @@ import {
   TestInstance,
   TestRouter,
   type Layout,
-} from '../support/haproxy.ts';
+} from './haproxy.ts';
 import { ask, type Answer, type Ask } from './load.ts';
 
 const app = parseApp(

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { HOST, isHaproxyAtLeast, TestRouter } from '../support/haproxy.ts';
+import { HOST, isHaproxyAtLeast, TestRouter } from './haproxy.ts';
 
 const cookies = (bytes: number): string => `a=${'x'.repeat(bytes)}`;
 

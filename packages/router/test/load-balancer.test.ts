@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, test } from 'node:test';
-import { CLOSE_ON_SHUTDOWN_LINE, SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
-import { freePort } from '../support/free-port.ts';
-import type { ConfigChange, Layout } from '../support/haproxy.ts';
-import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import { CLOSE_ON_SHUTDOWN_LINE, SHUTDOWN_COMMAND } from '../src/router/config/router-shutdown.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import type { ConfigChange, Layout } from './haproxy.ts';
+import { HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ask } from './load.ts';
 
 let resources = new AsyncDisposableStack();

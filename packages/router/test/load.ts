@@ -1,9 +1,9 @@
 /** Clients for a router under test: single requests, and a load that runs until it is stopped. */
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
-import { HOST } from '../support/haproxy.ts';
-import { think } from '../support/think.ts';
-import { LoadLoop } from '../support/load-loop.ts';
+import { HOST } from './haproxy.ts';
+import { think } from '../../testing/src/think.ts';
+import { LoadLoop } from '../../testing/src/load-loop.ts';
 
 export interface Answer {
   readonly status: number;

@@ -6,11 +6,11 @@ import { request, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { afterEach, test } from 'node:test';
-import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
+import type { BackendSpec } from '../src/router/config/router-spec.ts';
+import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 import { askAs } from './load.ts';
 
 let resources = new AsyncDisposableStack();

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { passWith } from '../support/other-programs.ts';
-import { debian13 } from '../support/second-mariadb.ts';
+import { passWith } from '../../testing/src/other-programs.ts';
+import { debian13 } from '../../testing/src/second-mariadb.ts';
 
 const FILES = ['keys', 'hash', 'hosts', 'large-headers', 'ended-sessions', 'driver', 'stateful', 'tls'];
 

@@ -5,7 +5,7 @@
  * A table is valid from the start of its publication until the next one is confirmed active everywhere. In between,
  * either may be followed. All times are in ms on one clock.
  */
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
+import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
 
 /** A request that an instance ran. */
 export interface Run {

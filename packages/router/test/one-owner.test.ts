@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import type { OwnerTable } from '../src/owner-table.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { askAs } from './load.ts';
 import { ownerConflicts, type Published, type Run } from './one-owner-checker.ts';
 

@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { HOST_NAME, makeCertificate } from '../support/certificates.ts';
-import { HOST, TestRouter } from '../support/haproxy.ts';
+import { HOST_NAME, makeCertificate } from '../../testing/src/certificates.ts';
+import { HOST, TestRouter } from './haproxy.ts';
 import { ask } from './load.ts';
 
 async function replicaOf(t: TestContext, forwardTo: string | undefined) {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
-import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
-import { movedSlots, ownerOfSlot, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { SLOTS } from '../../src/protocol/slot.ts';
-import { changesFile, EPOCH_ENTRY, mapFile } from '../../src/routing/router/config/router-maps.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { TestRouter, type Layout } from '../support/haproxy.ts';
+import { HaproxyRouter } from '../src/router/runtime/haproxy-router.ts';
+import { movedSlots, ownerOfSlot, type OwnerTable } from '../src/owner-table.ts';
+import { SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { changesFile, EPOCH_ENTRY, mapFile } from '../src/router/config/router-maps.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { TestRouter, type Layout } from './haproxy.ts';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {

@@ -4,11 +4,11 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Redirect, Route } from '../../src/routing/options.ts';
-import { parseMatch } from '../../src/routing/request-match.ts';
-import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
-import { freePort } from '../support/free-port.ts';
-import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import type { Redirect, Route } from '../src/options.ts';
+import { parseMatch } from '../src/request-match.ts';
+import type { BackendSpec } from '../src/router/config/router-spec.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ruleChain } from './rule-chain.ts';
 
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);

@@ -1,11 +1,11 @@
 /** With every kind of key, users reach their owners and stay there when the table changes. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../src/protocol/options.ts';
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ask, type Ask } from './load.ts';
 
 let resources = new AsyncDisposableStack();

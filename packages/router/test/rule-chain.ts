@@ -2,16 +2,16 @@
  * The reference for the map of routes: a configuration that tries one rule after the other, as earlier releases did.
  * It is slow with many routes, but each line is easy to check.
  */
-import { listed } from '../../src/base/format.ts';
+import { listed } from '../../base/src/format.ts';
 import {
   hostLines,
   IS_OWN_HOST,
   isHost,
   pathLines,
   SLASHES,
-} from '../../src/routing/router/config/request-conditions.ts';
-import { routeRules, type RouteRule } from '../../src/routing/router/config/route-map.ts';
-import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
+} from '../src/router/config/request-conditions.ts';
+import { routeRules, type RouteRule } from '../src/router/config/route-map.ts';
+import type { RouterSpec } from '../src/router/config/router-spec.ts';
 
 const NOT_FOUND = 'http-request return status 404 content-type text/plain string';
 const isRule = (index: number): string => `{ var(txn.route) -m int ${index} }`;

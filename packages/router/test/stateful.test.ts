@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
-import { ownerOf } from '../../src/routing/owner-table.ts';
-import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
-import type { Layout } from '../support/haproxy.ts';
+import type { BackendSpec } from '../src/router/config/router-spec.ts';
+import { ownerOf } from '../src/owner-table.ts';
+import type { OwnerTable } from '../src/owner-table.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
+import type { Layout } from './haproxy.ts';
 import { ask, askAs, asHeader, Load } from './load.ts';
 
 let resources = new AsyncDisposableStack();

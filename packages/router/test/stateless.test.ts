@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, test } from 'node:test';
-import type { BackendSpec, ServerSpec } from '../../src/routing/router/config/router-spec.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
-import type { Layout } from '../support/haproxy.ts';
+import type { BackendSpec, ServerSpec } from '../src/router/config/router-spec.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
+import type { Layout } from './haproxy.ts';
 import { ask, Load } from './load.ts';
 
 let resources = new AsyncDisposableStack();

@@ -6,15 +6,15 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent, request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import { CommandRefused } from '../../src/base/haproxy/runtime-socket.ts';
-import type { TlsSpec } from '../../src/routing/router/config/router-spec.ts';
-import { certificateFile } from '../../src/routing/router/config/router-tls.ts';
-import { renewCertificate } from '../../src/routing/router/router-changes.ts';
-import { RouterFiles } from '../../src/routing/router/router-files.ts';
-import { HOST_NAME, makeCertificate, shownCertificate } from '../support/certificates.ts';
-import { freePort } from '../support/free-port.ts';
-import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
-import { Http2Client, Http2Load } from '../support/http2-load.ts';
+import { CommandRefused } from '../../base/src/haproxy/runtime-socket.ts';
+import type { TlsSpec } from '../src/router/config/router-spec.ts';
+import { certificateFile } from '../src/router/config/router-tls.ts';
+import { renewCertificate } from '../src/router/router-changes.ts';
+import { RouterFiles } from '../src/router/router-files.ts';
+import { HOST_NAME, makeCertificate, shownCertificate } from '../../testing/src/certificates.ts';
+import { freePort } from '../../testing/src/free-port.ts';
+import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
+import { Http2Client, Http2Load } from '../../testing/src/http2-load.ts';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {

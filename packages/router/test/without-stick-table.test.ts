@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, test } from 'node:test';
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { ownerMap } from '../../src/routing/router/config/router-maps.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
+import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
+import { ownerMap } from '../src/router/config/router-maps.ts';
+import { equallyWeighted } from '../src/tables/member.ts';
+import { steadyTable } from '../src/tables/steady.ts';
+import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 import { ask, askAs } from './load.ts';
 
 let resources = new AsyncDisposableStack();

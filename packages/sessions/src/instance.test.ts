@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOBODY } from '../protocol/handoff-table.ts';
+import { NOBODY } from './protocol/handoff-table.ts';
 import type { PeerClient } from './http/peer-client.ts';
 import { SessionInstance } from './instance.ts';
 import { BACKGROUND_CHARACTERS, type SessionImport } from './messages.ts';

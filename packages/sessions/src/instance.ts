@@ -5,11 +5,11 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { NOBODY, type HandoffTable, type Member } from '../protocol/handoff-table.ts';
-import { SLOTS } from '../protocol/slot.ts';
-import { applyChanges, isChanges } from '../protocol/table-changes.ts';
-import { TableEncodings } from '../protocol/table-encodings.ts';
-import { decodeHandoffTable } from '../protocol/table-form.ts';
+import { NOBODY, type HandoffTable, type Member } from './protocol/handoff-table.ts';
+import { SLOTS } from './protocol/slot.ts';
+import { applyChanges, isChanges } from './protocol/table-changes.ts';
+import { TableEncodings } from './protocol/table-encodings.ts';
+import { decodeHandoffTable } from './protocol/table-form.ts';
 import { AwakeTime } from './awake-time.ts';
 import { parse } from './http/body.ts';
 import type { PeerAddress, PeerClient } from './http/peer-client.ts';

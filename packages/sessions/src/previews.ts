@@ -4,9 +4,9 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
-import type { UserKey } from '../protocol/options.ts';
-import { PREVIEW_MARK } from '../protocol/preview.ts';
-import { requestKey } from '../protocol/request-key.ts';
+import type { UserKey } from './protocol/options.ts';
+import { PREVIEW_MARK } from './protocol/preview.ts';
+import { requestKey } from './protocol/request-key.ts';
 
 interface PreviewOptions<Store> {
   readonly key: UserKey;

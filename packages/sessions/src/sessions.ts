@@ -13,7 +13,7 @@ import { createInstanceServer } from './http/instance-server.ts';
 import { SessionInstance, now } from './instance.ts';
 import { PeerClient } from './http/peer-client.ts';
 import { settingsFrom, type SessionSettings } from './settings.ts';
-import { slotOf } from '../protocol/slot.ts';
+import { slotOf } from './protocol/slot.ts';
 import { WAIT_MS } from './timing.ts';
 import { SessionUnavailableError } from './unavailable.ts';
 import { formatOf, toText, upgraded, type Format, type SessionOptions } from './value-format.ts';

@@ -1,8 +1,8 @@
 /** An instance's settings, read from its environment at startup. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../base/errors.ts';
-import type { UserKey } from '../protocol/options.ts';
-import { parseKeySource } from '../protocol/request-key.ts';
+import { UserError } from '../../base/src/errors.ts';
+import type { UserKey } from './protocol/options.ts';
+import { parseKeySource } from './protocol/request-key.ts';
 
 /** The settings for taking part in the handoff protocol. */
 export interface Participation {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
-import { CheckPeer } from '../../src/session/check/check-peer.ts';
+import { CheckPeer } from '../src/check/check-peer.ts';
 
 const hasIPv6 = Object.values(networkInterfaces()).some((found) =>
   found?.some(({ address }) => address === '::1'),

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { describe, test } from 'node:test';
-import type { RuleVerdict } from '../../src/session/check/check-instance.ts';
-import { program } from '../support/programs.ts';
+import type { RuleVerdict } from '../src/check/check-instance.ts';
+import { program } from '../../testing/src/programs.ts';
 import { service, startTarget } from './support/start-target.ts';
 
 interface Checked {

@@ -5,9 +5,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slotOf } from '../../src/protocol/slot.ts';
-import { encodeChanges } from '../../src/protocol/table-changes.ts';
-import { decodeHandoffTable } from '../../src/protocol/table-form.ts';
+import { slotOf } from '../src/protocol/slot.ts';
+import { encodeChanges } from '../src/protocol/table-changes.ts';
+import { decodeHandoffTable } from '../src/protocol/table-form.ts';
 import { FakeInstance } from './support/fake-instance.ts';
 import { encoded } from './support/table.ts';
 import { ANSWER_MS, Controller, send, shownTable, state, type Target } from './support/target.ts';

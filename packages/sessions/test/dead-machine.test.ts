@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { Agent, createServer, request as httpRequest, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
-import { forward, forwardUpgrade } from '../../src/session/http/forward.ts';
-import { DeadPeerDetector } from '../../src/session/http/dead-peers.ts';
-import { eventually } from '../support/haproxy.ts';
-import { ask } from '../routing/load.ts';
-import { FarInstance } from '../routing-cluster/far-instance.ts';
+import { forward, forwardUpgrade } from '../src/http/forward.ts';
+import { DeadPeerDetector } from '../src/http/dead-peers.ts';
+import { eventually } from '../../router/test/haproxy.ts';
+import { ask } from '../../router/test/load.ts';
+import { FarInstance } from '../../kubernetes/test/router/far-instance.ts';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { Member } from '../../src/protocol/handoff-table.ts';
+import type { Member } from '../src/protocol/handoff-table.ts';
 
 export interface GivingInstance extends AsyncDisposable {
   readonly member: Member;

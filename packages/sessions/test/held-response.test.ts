@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { holdResponse } from '../../src/session/http/held-response.ts';
-import type { MayRespond } from '../../src/session/state/admission.ts';
+import { holdResponse } from '../src/http/held-response.ts';
+import type { MayRespond } from '../src/state/admission.ts';
 
 type Handler = (response: ServerResponse, request: IncomingMessage) => void;
 

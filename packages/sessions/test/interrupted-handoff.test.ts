@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SLOTS } from '../../src/protocol/slot.ts';
-import { inSoak } from '../support/soak.ts';
+import { SLOTS } from '../src/protocol/slot.ts';
+import { inSoak } from '../../testing/src/soak.ts';
 import { moved, TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, Load, runTwice } from './support/load.ts';
 

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LEASE_MS, WAIT_MS } from '../../src/session/timing.ts';
+import { LEASE_MS, WAIT_MS } from '../src/timing.ts';
 import { TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, listOf, Load, runTwice } from './support/load.ts';
-import { checkOut, PREVIOUS } from '../support/released.ts';
-import { soak } from '../support/soak.ts';
+import { checkOut, PREVIOUS } from '../../testing/src/released.ts';
+import { soak } from '../../testing/src/soak.ts';
 
 const IDS = ['notes-1', 'notes-2', 'notes-3'];
 const USERS = 24;
@@ -59,7 +59,7 @@ soak(
 );
 
 soak('sessions move to an instance of the previous release and back, under load', async (t) => {
-  const notes = 'test/session/fixtures/notes.ts';
+  const notes = 'packages/sessions/test/fixtures/notes.ts';
   await using released = await checkOut(PREVIOUS, ['src', 'package.json', notes]);
   if (released === undefined) return t.skip(`this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
   await using cluster = await TestCluster.start(IDS.slice(0, 2));

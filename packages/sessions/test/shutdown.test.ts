@@ -8,14 +8,14 @@ import { test } from 'node:test';
 import type { AddressInfo } from 'node:net';
 import { text, buffer } from 'node:stream/consumers';
 import type { Duplex } from 'node:stream';
-import { createSessions } from '../../src/session/index.ts';
-import { PREVIEW_MARK } from '../../src/protocol/preview.ts';
+import { createSessions } from '../src/index.ts';
+import { PREVIEW_MARK } from '../src/protocol/preview.ts';
 import { encoded, nextTable, NO_TABLE } from './support/table.ts';
 import { setImmediate } from 'node:timers/promises';
 
 const SERVICE = `
 import { createServer } from 'node:http';
-import { createSessions } from ${JSON.stringify(new URL('../../src/session/index.ts', import.meta.url).href)};
+import { createSessions } from ${JSON.stringify(new URL('../src/index.ts', import.meta.url).href)};
 const participation = { instance: 'a-1', host: '127.0.0.1', port: 0, token: 'secret' };
 const key = { kind: 'header', name: 'x-user' };
 const sessions = createSessions({}, { key, idleMs: 60_000, drainMs: 5_000, participation });
@@ -46,7 +46,7 @@ test('a process exits by itself after handing off its sessions, also while the c
 
 test('a request that crashes its instance gets a response, so that no browser or proxy repeats it', async (t) => {
   const crashing = `import { createServer } from 'node:http';
-    import { createSessions } from ${JSON.stringify(new URL('../../src/session/index.ts', import.meta.url).href)};
+    import { createSessions } from ${JSON.stringify(new URL('../src/index.ts', import.meta.url).href)};
     const sessions = createSessions({}, { key: { kind: 'header', name: 'x-user' }, idleMs: 60_000, drainMs: 0 });
     const server = createServer(sessions.serve(() => void setImmediate(() => { throw new Error('bug'); })));
     server.listen(0, '127.0.0.1', () => console.log(String(server.address().port)));`;

@@ -7,12 +7,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../src/base/errors.ts';
-import { createSessions, type SessionHandler, type Sessions } from '../../src/session/sessions.ts';
-import { settingsFrom } from '../../src/session/settings.ts';
-import type { SessionOptions } from '../../src/session/value-format.ts';
-import { slotOf } from '../../src/protocol/slot.ts';
-import { SessionUnavailableError } from '../../src/session/unavailable.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { createSessions, type SessionHandler, type Sessions } from '../src/sessions.ts';
+import { settingsFrom } from '../src/settings.ts';
+import type { SessionOptions } from '../src/value-format.ts';
+import { slotOf } from '../src/protocol/slot.ts';
+import { SessionUnavailableError } from '../src/unavailable.ts';
 import { encoded, nextTable, NO_TABLE, type TestTable } from './support/table.ts';
 
 const TOKEN = 'a token of the tests, long enough';

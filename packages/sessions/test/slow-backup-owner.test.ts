@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { PeerClient } from '../../src/session/http/peer-client.ts';
+import { PeerClient } from '../src/http/peer-client.ts';
 
 /** This is longer than three heartbeat intervals, and longer than the lease. */
 const ANSWER_MS = 2_000;

@@ -1,4 +1,4 @@
-import { hostsOf } from '../routing/request-match.ts';
+import { hostsOf } from '../../router/src/request-match.ts';
 import type { App } from './model.ts';
 
 /** Returns the hosts of the routes, followed by those that are only redirected. */

@@ -1,6 +1,6 @@
 /** Refuses a spec that a site cannot run. Pure. */
-import { UserError } from '../base/errors.ts';
-import { isBucket } from '../backup/store/location.ts';
+import { UserError } from '../../base/src/errors.ts';
+import { isBucket } from '../../backup/src/store/location.ts';
 import type { App } from './model.ts';
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */

@@ -1,6 +1,6 @@
 /** Converts a validated service into the model. Pure. */
-import { defined } from '../base/defined.ts';
-import { shellWord } from '../base/shell-command.ts';
+import { defined } from '../../base/src/defined.ts';
+import { shellWord } from '../../base/src/shell-command.ts';
 import type {
   ContainerUser,
   FileSource,
@@ -10,7 +10,7 @@ import type {
   VariableSet,
   Volume,
 } from './model.ts';
-import type { UserKey } from '../protocol/options.ts';
+import type { UserKey } from '../../sessions/src/protocol/options.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import type { KeyInFile } from './schema/service-schema.ts';
 import type { EnvSource } from './schema/value-source.ts';

@@ -2,7 +2,7 @@
 import { connect, Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { messageOf } from '../../base/errors.ts';
+import { messageOf } from '../../base/src/errors.ts';
 import {
   changeUserPayload,
   loginHead,

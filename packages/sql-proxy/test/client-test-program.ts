@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { requireProgram } from '../../../src/base/programs.ts';
-import { cached } from '../../support/second-mariadb.ts';
+import { requireProgram } from '../../base/src/programs.ts';
+import { cached } from '../../testing/src/second-mariadb.ts';
 
 const FETCH_TIMEOUT_MS = 600_000;
 const run = promisify(execFile);
@@ -13,7 +13,7 @@ export async function clientTestProgram(): Promise<string> {
   // Its expectations follow the server, so it is fetched again after an upgrade.
   const { stdout } = await run(requireProgram('mariadbd', process.env['PATH'] ?? ''), ['--version']);
   const place = cached(`mariadb-client-test-${/\d+\.\d+\.\d+/.exec(stdout)?.[0]}`);
-  await run(join(import.meta.dirname, '../../support/fetch-client-test'), [place], {
+  await run(join(import.meta.dirname, 'fetch-client-test'), [place], {
     timeout: FETCH_TIMEOUT_MS,
   });
   return join(place, 'mariadb-client-test');

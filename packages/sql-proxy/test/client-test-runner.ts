@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { RowDataPacket } from 'mysql2/promise';
-import { proxyRoutinesSql } from '../../../src/database/proxy/moving/routines.ts';
+import { proxyRoutinesSql } from '../src/moving/routines.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 
 export type Way = 'directly' | 'through the proxy' | 'with moves';

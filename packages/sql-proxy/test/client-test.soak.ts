@@ -1,7 +1,7 @@
 /** MariaDB's own test of the client protocol passes through the SQL proxy as it does directly, even if the sessions keep moving. */
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { LastResults } from '../../../src/database/proxy/state/last-results.ts';
+import { LastResults } from '../src/state/last-results.ts';
 import { clientTestProgram } from './client-test-program.ts';
 import { runTests, testNames, type Outcome } from './client-test-runner.ts';
 

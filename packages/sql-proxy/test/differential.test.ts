@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
-import { LastResults } from '../../../src/database/proxy/state/last-results.ts';
-import { SessionState } from '../../../src/database/proxy/state/session-state.ts';
-import { SettingsLog } from '../../../src/database/proxy/state/settings-log.ts';
-import { inSoak } from '../../support/soak.ts';
+import { LastResults } from '../src/state/last-results.ts';
+import { SessionState } from '../src/state/session-state.ts';
+import { SettingsLog } from '../src/state/settings-log.ts';
+import { inSoak } from '../../testing/src/soak.ts';
 import { Differential } from './differential.ts';
 import { scripts } from './habits.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';

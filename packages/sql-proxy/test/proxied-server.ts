@@ -1,16 +1,16 @@
 /** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import type { StatementReport } from '../../../src/database/activity/query-figures.ts';
-import { QueryStore } from '../../../src/database/activity/query-store.ts';
-import { connectionOptions } from '../../../src/database/connection-url.ts';
-import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
-import { proxyRoutinesSql } from '../../../src/database/proxy/moving/routines.ts';
-import { singleServerFeed } from '../../../src/database/proxy/routing/news-feed.ts';
-import type { Access } from '../../../src/database/proxy/routing/news.ts';
-import { Routes } from '../../../src/database/proxy/routing/routes.ts';
-import { SqlProxy } from '../../../src/database/proxy/sql-proxy.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../support/mariadb.ts';
+import type { StatementReport } from '../../mariadb/src/activity/query-figures.ts';
+import { QueryStore } from '../../mariadb/src/activity/query-store.ts';
+import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { passwordHashes } from '../src/protocol/handshake.ts';
+import { proxyRoutinesSql } from '../src/moving/routines.ts';
+import { singleServerFeed } from '../src/routing/news-feed.ts';
+import type { Access } from '../src/routing/news.ts';
+import { Routes } from '../src/routing/routes.ts';
+import { SqlProxy } from '../src/sql-proxy.ts';
+import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
 import { RawClient, type ClientOptions } from './raw-client.ts';
 
 export const ACCOUNT = testAccounts.migrator;

@@ -8,11 +8,11 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeGroupCertificate } from '../../../src/database/cluster/group-certificate.ts';
-import { MOST_WAITING } from '../../../src/database/proxy/waiting-room.ts';
-import { testAccounts } from '../../support/mariadb.ts';
-import { randomFrom } from '../../support/random.ts';
-import { until } from '../command.ts';
+import { makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
+import { MOST_WAITING } from '../src/waiting-room.ts';
+import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { randomFrom } from '../../testing/src/random.ts';
+import { until } from '../../testing/src/command.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 import { bytes, Closed, describe, int32, RawClient } from './raw-client.ts';
 

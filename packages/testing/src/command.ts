@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { Looks } from '../support/looks.ts';
-import { program } from '../support/programs.ts';
+import { Looks } from './looks.ts';
+import { program } from './programs.ts';
 
 export interface Verb extends AsyncDisposable {
   readonly pid: number;
@@ -17,7 +17,7 @@ export interface Verb extends AsyncDisposable {
 const { PATH = '', TMPDIR = tmpdir(), NODE_COMPILE_CACHE = '' } = process.env;
 
 /** Runs from the sources, so that a preloaded module can patch them. */
-const sources = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
+const sources = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 
 interface StartedHow {
   /** A module that is loaded first. */

@@ -5,13 +5,13 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const compiled = process.env['HOLDFAST_TEST_COMPILED'];
 
 /** `bin/holdfast.js`. */
 export const program: string = join(compiled ?? repository, 'bin/holdfast.js');
 
-/** A service of `test/fixtures` or `test/session/fixtures`, by its path in `test` without an ending. */
+/** A service of `packages/testing/fixtures` or `packages/sessions/test/fixtures`, by its path in `test` without an ending. */
 export function fixture(name: string): string {
   return compiled === undefined
     ? join(repository, 'test', `${name}.ts`)

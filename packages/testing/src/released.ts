@@ -10,7 +10,7 @@ import { program } from './programs.ts';
 /** The latest numbered release. */
 export const PREVIOUS = '4bb1378f';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
 export interface CheckedOut extends AsyncDisposable {
   readonly folder: string;

@@ -1,7 +1,7 @@
 /** Tiny services as `run` lines: plain node without packages, so that they start in a tenth of a second. */
 import { fixture } from './programs.ts';
 
-/** The shell's command for a program of `test/fixtures`. */
+/** The shell's command for a program of `packages/testing/fixtures`. */
 function command(name: string): string {
   return [process.execPath, fixture(`fixtures/${name}`)].map(quoted).join(' ');
 }

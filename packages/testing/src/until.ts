@@ -1,4 +1,4 @@
-import { Looks } from '../support/looks.ts';
+import { Looks } from './looks.ts';
 
 /** The polling interval, in ms. Most polls are requests to an API server that is already busy. */
 const PAUSE = 150;

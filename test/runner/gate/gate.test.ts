@@ -28,8 +28,8 @@ test('the night has every long test, and the gate repeats nothing of npm test', 
     [...soaks, ...gate].filter((file) => !nightly.includes(file)),
     [],
   );
-  assert.ok(nightly.includes('test/migration/kill.test.ts') && !gate.includes('test/migration/kill.test.ts'));
-  assert.ok(!nightly.includes('test/machine/apply.test.ts'));
+  assert.ok(nightly.includes('packages/migrator/test/kill.test.ts') && !gate.includes('packages/migrator/test/kill.test.ts'));
+  assert.ok(!nightly.includes('packages/machine/test/apply.test.ts'));
 });
 
 test('the manual names only long tests that exist', () => {
@@ -44,22 +44,22 @@ test('the manual names only long tests that exist', () => {
 
 test('a result depends on the code that the test exercises, and not on docs or other tests', () => {
   const files = {
-    'src/base/files.ts': 'machine cluster',
-    'src/platform/machine/successor.ts': 'machine',
+    'packages/base/src/files.ts': 'machine cluster',
+    'packages/machine/src/platform/successor.ts': 'machine',
     'src/daemon/operator/a.ts': 'cluster',
     'charts/app/values.yaml': 'cluster',
     'test/cluster/lib/node.sh': 'cluster',
-    'test/support/installed-mariadb.ts': 'machine',
-    'test/fixtures/counter.ts': 'machine cluster',
+    'packages/testing/src/installed-mariadb.ts': 'machine',
+    'packages/testing/fixtures/counter.ts': 'machine cluster',
     'README.md': 'cluster',
     'src/dashboard/page/a.tsx': '',
     'src/base/files.test.ts': '',
-    'test/machine/kill.test.ts': '',
+    'packages/machine/test/kill.test.ts': '',
     'CHANGELOG.md': '',
     'docs/guides/routes.md': '',
   };
   const fake = (file: string) => (file === 'test/kubernetes/a.soak.ts' ? "read('README.md')" : read(file));
-  const machine = inputsOf('test/machine/mariadb-upgrade.soak.ts', read);
+  const machine = inputsOf('e2e/machine/operations/mariadb-upgrade.soak.ts', read);
   const cluster = inputsOf('test/kubernetes/a.soak.ts', fake);
   for (const [file, expected] of Object.entries(files)) {
     const found = [machine(file) && 'machine', cluster(file) && 'cluster'];
@@ -69,10 +69,10 @@ test('a result depends on the code that the test exercises, and not on docs or o
 
 test('a change selects the tests about it first, and a budget leaves out the rest', () => {
   assert.deepEqual(touchedBy(['CHANGELOG.md'], gate, read), []);
-  assert.match(touchedBy(['src/database/galera/turn.ts'], gate, read)[0] ?? '', /galera/);
-  assert.match(touchedBy(['src/ledger/guard.ts'], gate, read)[0] ?? '', /ledger/);
-  const own = 'test/site/faults.soak.ts';
-  assert.equal(touchedBy(['src/ledger/guard.ts', own], gate, read)[0], own);
+  assert.match(touchedBy(['packages/mariadb-ha/src/galera/turn.ts'], gate, read)[0] ?? '', /galera/);
+  assert.match(touchedBy(['packages/ledger/src/guard.ts'], gate, read)[0] ?? '', /ledger/);
+  const own = 'e2e/machine/site/faults.soak.ts';
+  assert.equal(touchedBy(['packages/ledger/src/guard.ts', own], gate, read)[0], own);
   assert.deepEqual(withinBudget(['5', '6', '4', '2'], 10, Number), ['5', '4']);
 });
 

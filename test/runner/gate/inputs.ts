@@ -52,7 +52,7 @@ export function inputsOf(test: string, read: Read): (file: string) => boolean {
       .map(read)
       .join('\n'),
   );
-  const folders = ['test/fixtures/', ...helpers.map((file) => file.split('/', 2).join('/'))];
+  const folders = ['packages/testing/fixtures/', ...helpers.map((file) => file.split('/', 2).join('/'))];
   return (file) => {
     if (imported.has(file) || isTestFile(file, true)) return imported.has(file);
     if (file.endsWith('.md')) return [`${file}'`, `'${basename(file)}'`].some((name) => text.includes(name));

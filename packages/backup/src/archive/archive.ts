@@ -4,9 +4,9 @@
  */
 import { buffer } from 'node:stream/consumers';
 import type * as z from 'zod';
-import { tapped } from '../../base/buffer-garbage.ts';
-import { ByteReader } from '../../base/byte-reader.ts';
-import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { tapped } from '../../../base/src/buffer-garbage.ts';
+import { ByteReader } from '../../../base/src/byte-reader.ts';
+import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { stateSchema, type ApplicationState } from './application-state.ts';
 import { ArchiveClock } from './archive-clock.ts';

@@ -1,7 +1,7 @@
 /** The names and contents of an archive's objects. docs/internals/backup-format.md describes them. Pure. */
 import * as z from 'zod';
-import { orUndefined } from '../../base/or-undefined.ts';
-import { sha256 } from '../../base/digest.ts';
+import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { sha256 } from '../../../base/src/digest.ts';
 
 export const FORMAT_VERSION = 2;
 export const MANIFEST = 'archive.json';

@@ -4,7 +4,7 @@ import {
   MAGIC,
   TransactionTracker,
   type Transaction,
-} from '../../database/backup/binlog-events.ts';
+} from '../../../mariadb-ha/src/backup/binlog-events.ts';
 import { DamagedArchive, type Archive, type Entry } from './archive.ts';
 import { entryName } from './format.ts';
 

@@ -2,19 +2,19 @@
  * Follows the database's history from one primary to the next. It takes only what continues its position, so the archive is one
  * history. Where the binary log has a gap, it begins a new segment. A database with another history is not followed.
  */
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { megabytes } from '../../base/format.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { megabytes } from '../../../base/src/format.ts';
 import type {
   BackupServer,
   BridgeRequest,
   FollowRequest,
   FollowResult,
   OnProgress,
-} from '../../database/backup/backup-server.ts';
-import { transactionsIn } from '../../database/backup/binlog-events.ts';
-import type { LogBatch, LogPosition, LogRead } from '../../database/backup/binlog-scan.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
-import { sequenceOf } from '../../database/replication/gtid.ts';
+} from '../../../mariadb-ha/src/backup/backup-server.ts';
+import { transactionsIn } from '../../../mariadb-ha/src/backup/binlog-events.ts';
+import type { LogBatch, LogPosition, LogRead } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
+import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
+import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
 import { dependentStatement, maySessionShape } from '../archive/dependent-statements.ts';
 import type { Base, Point } from '../archive/format.ts';

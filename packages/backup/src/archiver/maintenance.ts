@@ -1,12 +1,12 @@
 /** Takes base backups, applies retention, merges old entries and verifies restores, one at a time. */
 import { Cron } from 'croner';
-import { restartDelay } from '../../base/backoff.ts';
-import { messageOf } from '../../base/errors.ts';
-import { counted, megabytes } from '../../base/format.ts';
-import type { Log } from '../../base/log.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { OmittedTable } from '../../database/backup/omitted-tables.ts';
-import { lockName } from '../../database/lock-name.ts';
+import { restartDelay } from '../../../base/src/backoff.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { counted, megabytes } from '../../../base/src/format.ts';
+import type { Log } from '../../../base/src/log.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import type { OmittedTable } from '../../../mariadb-ha/src/backup/omitted-tables.ts';
+import { lockName } from '../../../mariadb/src/lock-name.ts';
 import type { Archive } from '../archive/archive.ts';
 import { baseNames, MANIFEST, type Base, type Verification } from '../archive/format.ts';
 import { History } from '../archive/history.ts';

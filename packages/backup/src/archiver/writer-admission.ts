@@ -1,6 +1,6 @@
 /** Decides whether a backup process may continue an archive, and from which entry. */
-import { UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { entryName } from '../archive/format.ts';
 import { recordDamage } from '../archive/holes.ts';

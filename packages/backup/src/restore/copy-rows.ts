@@ -1,9 +1,9 @@
 /** Copies the rows of a table from one server to another, bit for bit and with their history. A dump would round FLOAT values. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { noteStreamed } from '../../base/buffer-garbage.ts';
-import { quotedName } from '../../database/accounts.ts';
-import type { ServerRow, ServerSession } from '../../database/server/server-session.ts';
-import { streamRows, type RawRow } from '../../database/stream-rows.ts';
+import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { streamRows, type RawRow } from '../../../mariadb/src/stream-rows.ts';
 
 export interface CopiedColumn {
   readonly name: string;

@@ -1,24 +1,24 @@
 /** Restores into a folder of its own, on a server without a network. Nothing of the live database is touched. */
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { printable } from '../../base/format.ts';
-import { identify } from '../../base/process-identity.ts';
-import { replaySettings } from '../../database/backup/replay-settings.ts';
-import type { EventStatus, StoredEvent } from '../../database/events/event-plan.ts';
-import { readEvents, resetOriginators, writeStatus } from '../../database/events/event-sql.ts';
-import type { ServerRow, ServerSession } from '../../database/server/server-session.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { printable } from '../../../base/src/format.ts';
+import { identify } from '../../../base/src/process-identity.ts';
+import { replaySettings } from '../../../mariadb-ha/src/backup/replay-settings.ts';
+import type { EventStatus, StoredEvent } from '../../../mariadb-ha/src/events/event-plan.ts';
+import { readEvents, resetOriginators, writeStatus } from '../../../mariadb-ha/src/events/event-sql.ts';
+import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import {
   withTemporaryServer,
   type TemporaryServer,
   type TemporaryServerOptions,
-} from '../../database/server/temporary-server.ts';
-import { startTool, type ToolEnvironment } from '../../database/server/tools.ts';
-import { formerDefaults } from '../../database/server/upgrade-data.ts';
-import { dataVersion } from '../../database/server/server-version.ts';
-import { optionLines } from '../../database/settings/setting-syntax.ts';
-import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
-import { pathForFolder } from '../../database/server/installed-series.ts';
+} from '../../../mariadb/src/server/temporary-server.ts';
+import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
+import { formerDefaults } from '../../../mariadb-ha/src/server/upgrade-data.ts';
+import { dataVersion } from '../../../mariadb/src/server/server-version.ts';
+import { optionLines } from '../../../mariadb/src/settings/setting-syntax.ts';
+import { TOLERATE_MEMORY_TABLES } from '../../../mariadb/src/tables/memory-tables.ts';
+import { pathForFolder } from '../../../mariadb/src/server/installed-series.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';

@@ -1,12 +1,12 @@
 /** Produces the data directory with which a database continues after a restore. */
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { timeText } from '../../base/format.ts';
-import { quotedName } from '../../database/accounts.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
-import { erasureStatement } from '../../database/erasure.ts';
-import { entryTable, headTable } from '../../database/ledger-tables.ts';
-import { holdMigrationsSql, holdTable } from '../../database/migration-hold.ts';
-import type { ServerSession } from '../../database/server/server-session.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { timeText } from '../../../base/src/format.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
+import { erasureStatement } from '../../../mariadb/src/erasure.ts';
+import { entryTable, headTable } from '../../../mariadb/src/ledger-tables.ts';
+import { holdMigrationsSql, holdTable } from '../../../mariadb/src/migration-hold.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { Archive } from '../archive/archive.ts';
 import { numberIn, restoreName } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
@@ -15,7 +15,7 @@ import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
-import { POSITION_TABLE, createPositionSql } from '../../database/site/fence.ts';
+import { POSITION_TABLE, createPositionSql } from '../../../mariadb-ha/src/site/fence.ts';
 
 export interface RestoredData extends Caveats {
   /** The number of this restore. */

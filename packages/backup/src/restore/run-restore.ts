@@ -1,9 +1,9 @@
 /** Carries out a planned restore of the database and the volumes. */
 import { createConnection } from 'mysql2/promise';
-import { messageOf } from '../../base/errors.ts';
-import { move } from '../../database/backup/local-server.ts';
-import { connectionOptions } from '../../database/connection-url.ts';
-import { erase, type Erasure } from '../../database/erasure.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { move } from '../../../mariadb-ha/src/backup/local-server.ts';
+import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+import { erase, type Erasure } from '../../../mariadb/src/erasure.ts';
 import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { takeOver, takeOverLater } from '../archive/take-over.ts';

@@ -5,7 +5,7 @@ import { joined, mapAhead, type Pair } from '../volumes/files/listings.ts';
 import { type VolumeFiles, findVolume } from '../volumes/files/volume-files.ts';
 import { type Entry, DamagedArchive, unlessDamaged, type Archive } from '../archive/archive.ts';
 import { Readable } from 'node:stream';
-import { UserError } from '../../base/errors.ts';
+import { UserError } from '../../../base/src/errors.ts';
 import { storedContent } from '../volumes/snapshots/chunks.ts';
 import { type VolumeChoice, planVolumes } from '../volumes/plan-volumes.ts';
 import { chosenFiles, leftIn } from '../volumes/restore-volumes.ts';

@@ -2,7 +2,7 @@
 import type { ApplicationState, UserSecrets } from '../archive/application-state.ts';
 import type { Archive } from '../archive/archive.ts';
 import { WrongKey } from '../archive/sealing.ts';
-import { OperationError } from '../../base/errors.ts';
+import { OperationError } from '../../../base/src/errors.ts';
 import { describeOmitted } from '../messages.ts';
 import type { Work } from '../restore/work.ts';
 import type { ArchiveTail } from './archive-tail.ts';

@@ -1,8 +1,8 @@
 /** Takes the steps of a forced promotion on a scratch copy of a replica site. It writes nothing to the archive. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LocalSite } from '../../database/site/local-site.ts';
-import { FENCE } from '../../database/site/fence.ts';
+import { LocalSite } from '../../../mariadb-ha/src/site/local-site.ts';
+import { FENCE } from '../../../mariadb-ha/src/site/fence.ts';
 import { RESTORE_USER } from '../restore/restore-aside.ts';
 import type { Work } from '../restore/work.ts';
 import { ArchiveTail } from './archive-tail.ts';

@@ -1,7 +1,7 @@
 /** Gets an OAuth access token from a cloud's identity service (RFC 6749), and renews it before it expires. */
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { parseJson } from '../../base/or-undefined.ts';
-import { valueAt } from '../../base/raw-value.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { parseJson } from '../../../base/src/or-undefined.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
 import { StoreClient, TransientFailure, type ClientOptions, type StoreRequest } from './store-client.ts';
 
 /** A token is renewed this many ms before it expires. */

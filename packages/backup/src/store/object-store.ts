@@ -1,5 +1,5 @@
 /** Where an archive's objects are kept: a folder or a bucket. Objects are never changed once they exist. */
-import { OperationError } from '../../base/errors.ts';
+import { OperationError } from '../../../base/src/errors.ts';
 
 export interface WriteOptions {
   /** With a signal, a store that fails is tried again for minutes. */

@@ -3,16 +3,16 @@
  * difference that the drill has made raises no alarm and starts no base backup.
  */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { DRILL_SCHEMA } from '../../database/accounts.ts';
-import { portableDefinition, type DigestLine } from '../../database/backup/live-digest.ts';
-import { checksumOf, COMPARING_SESSION, rangesOf } from '../../database/compare/checksums.ts';
+import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
+import { portableDefinition, type DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
+import { checksumOf, COMPARING_SESSION, rangesOf } from '../../../mariadb/src/compare/checksums.ts';
 import {
   describeTable,
   listTables,
   objectDefinitions,
   type Queryable,
-} from '../../database/compare/read-objects.ts';
-import { connectionOptions } from '../../database/connection-url.ts';
+} from '../../../mariadb/src/compare/read-objects.ts';
+import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
 import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { SECRET_CHANGE } from '../drill-table.ts';

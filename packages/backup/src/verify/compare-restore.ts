@@ -1,18 +1,18 @@
 /** Compares a restored server with the digest of the live database at the same position. */
-import { OperationError } from '../../base/errors.ts';
-import { printable } from '../../base/format.ts';
-import { hasSnapshot, portableDefinition, type DigestLine } from '../../database/backup/live-digest.ts';
-import type { OmittedTable } from '../../database/backup/omitted-tables.ts';
-import { checksumOf, COMPARING_SESSION, isSameChecksum } from '../../database/compare/checksums.ts';
-import type { ComparedTable, ListedTable } from '../../database/compare/compared-table.ts';
-import { describeRange, type KeyRange } from '../../database/compare/key-range.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { printable } from '../../../base/src/format.ts';
+import { hasSnapshot, portableDefinition, type DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
+import type { OmittedTable } from '../../../mariadb-ha/src/backup/omitted-tables.ts';
+import { checksumOf, COMPARING_SESSION, isSameChecksum } from '../../../mariadb/src/compare/checksums.ts';
+import type { ComparedTable, ListedTable } from '../../../mariadb/src/compare/compared-table.ts';
+import { describeRange, type KeyRange } from '../../../mariadb/src/compare/key-range.ts';
 import {
   describeTable,
   differingObjects,
   listTables,
   objectDefinitions,
-} from '../../database/compare/read-objects.ts';
-import type { ServerSession } from '../../database/server/server-session.ts';
+} from '../../../mariadb/src/compare/read-objects.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { Work } from '../restore/work.ts';
 import type { Finding } from './judge-findings.ts';
 

@@ -2,10 +2,10 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { printable } from '../../base/format.ts';
-import type { BackupServer } from '../../database/backup/backup-server.ts';
-import type { DigestLine } from '../../database/backup/live-digest.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { printable } from '../../../base/src/format.ts';
+import type { BackupServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
+import type { DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import type { Base, Point } from '../archive/format.ts';
 import { endOf, History, type Route } from '../archive/history.ts';

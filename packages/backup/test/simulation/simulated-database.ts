@@ -1,11 +1,11 @@
 /** A database whose state is a list of rows, with a binary log that can be purged, and the data that restores have replaced. */
 import { Readable } from 'node:stream';
-import { sleep } from '../../../src/base/sleep.ts';
-import type { BackupServer, FollowResult } from '../../../src/database/backup/backup-server.ts';
-import type { LogBatch, LogPosition, LogRead } from '../../../src/database/backup/binlog-scan.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../src/database/backup/restored-data.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import type { BackupServer, FollowResult } from '../../../mariadb-ha/src/backup/backup-server.ts';
+import type { LogBatch, LogPosition, LogRead } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
+import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
 import { FORMAT, transaction } from '../made-up-log.ts';
-import { transactionsIn } from '../../../src/database/backup/binlog-events.ts';
+import { transactionsIn } from '../../../mariadb-ha/src/backup/binlog-events.ts';
 
 export interface Data {
   rows: string[];

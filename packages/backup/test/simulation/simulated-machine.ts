@@ -1,20 +1,20 @@
 /** An installation with its own disk and clocks. It runs the real backup process, and the archive's part of a real restore. */
 import assert from 'node:assert/strict';
 import { buffer, json } from 'node:stream/consumers';
-import { type ApplicationState, stateSchema } from '../../../src/backup/archive/application-state.ts';
-import { ArchiveClock, type MachineClocks } from '../../../src/backup/archive/archive-clock.ts';
-import { Archive, DamagedArchive } from '../../../src/backup/archive/archive.ts';
-import { endOf, History, type Route } from '../../../src/backup/archive/history.ts';
-import { baseContent, recordDamage } from '../../../src/backup/archive/holes.ts';
-import { holdArchive } from '../../../src/backup/archive/retention.ts';
-import { BackupService } from '../../../src/backup/archiver/backup-service.ts';
-import type { Installation } from '../../../src/backup/installation.ts';
-import { planRestore, type RestorePlan } from '../../../src/backup/restore/plan-restore.ts';
-import { nextRestoreNumber } from '../../../src/backup/restore/restore-data.ts';
-import type { RestoreTarget } from '../../../src/backup/restore/restore-target.ts';
-import type { Work } from '../../../src/backup/restore/work.ts';
-import type { ObjectStore } from '../../../src/backup/store/object-store.ts';
-import { EPOCH, SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
+import { type ApplicationState, stateSchema } from '../../src/archive/application-state.ts';
+import { ArchiveClock, type MachineClocks } from '../../src/archive/archive-clock.ts';
+import { Archive, DamagedArchive } from '../../src/archive/archive.ts';
+import { endOf, History, type Route } from '../../src/archive/history.ts';
+import { baseContent, recordDamage } from '../../src/archive/holes.ts';
+import { holdArchive } from '../../src/archive/retention.ts';
+import { BackupService } from '../../src/archiver/backup-service.ts';
+import type { Installation } from '../../src/installation.ts';
+import { planRestore, type RestorePlan } from '../../src/restore/plan-restore.ts';
+import { nextRestoreNumber } from '../../src/restore/restore-data.ts';
+import type { RestoreTarget } from '../../src/restore/restore-target.ts';
+import type { Work } from '../../src/restore/work.ts';
+import type { ObjectStore } from '../../src/store/object-store.ts';
+import { EPOCH, SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
 import { replayed } from '../made-up-log.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
 

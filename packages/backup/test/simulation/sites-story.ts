@@ -1,25 +1,25 @@
 /** Two sites with the real backup process, under kills, power cuts, partitions from the store and promotions. */
 import assert from 'node:assert/strict';
-import { sleep } from '../../../src/base/sleep.ts';
-import { randomFrom, type Random } from '../../support/random.ts';
-import { History, endOf } from '../../../src/backup/archive/history.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { randomFrom, type Random } from '../../../testing/src/random.ts';
+import { History, endOf } from '../../src/archive/history.ts';
 import { replay, SimulatedMachine } from './simulated-machine.ts';
-import { VirtualTime, SimulatedProcess } from '../../simulation/virtual-time.ts';
+import { VirtualTime, SimulatedProcess } from '../../../testing/src/virtual-time.ts';
 import {
   isOpen,
   type SiteRequest,
   type SiteResult,
   type StoredPromotion,
-} from '../../../src/backup/site/requests.ts';
-import { ArchiveClock } from '../../../src/backup/archive/archive-clock.ts';
-import { messageOf } from '../../../src/base/errors.ts';
-import { nextRestoreNumber } from '../../../src/backup/restore/restore-data.ts';
+} from '../../src/site/requests.ts';
+import { ArchiveClock } from '../../src/archive/archive-clock.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { nextRestoreNumber } from '../../src/restore/restore-data.ts';
 import { SimulatedStore } from './simulated-store.ts';
 import { MemoryStore } from '../made-up-log.ts';
-import { positionAt } from '../../../src/backup/site/position.ts';
-import { REQUEST } from '../../../src/backup/archive/promotion-requests.ts';
-import { SiteService } from '../../../src/backup/site/site-service.ts';
-import { readOnly, type ObjectStore } from '../../../src/backup/store/object-store.ts';
+import { positionAt } from '../../src/site/position.ts';
+import { REQUEST } from '../../src/archive/promotion-requests.ts';
+import { SiteService } from '../../src/site/site-service.ts';
+import { readOnly, type ObjectStore } from '../../src/store/object-store.ts';
 
 export const SITE_FAULTS = [
   'planned',

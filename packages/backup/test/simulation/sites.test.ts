@@ -1,11 +1,11 @@
 /** Two sites under seeded faults. The soak tells more stories. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { FenceKeeper } from '../../../src/backup/site/fence-keeper.ts';
-import { PromotionKeeper } from '../../../src/backup/site/promotion-keeper.ts';
-import { Archive } from '../../../src/backup/archive/archive.ts';
-import { randomFrom } from '../../support/random.ts';
-import type { EntryHeader } from '../../../src/backup/archive/format.ts';
+import { FenceKeeper } from '../../src/site/fence-keeper.ts';
+import { PromotionKeeper } from '../../src/site/promotion-keeper.ts';
+import { Archive } from '../../src/archive/archive.ts';
+import { randomFrom } from '../../../testing/src/random.ts';
+import type { EntryHeader } from '../../src/archive/format.ts';
 import { type SiteFault, SITE_FAULTS, SitesStory } from './sites-story.ts';
 import { compressSynchronously } from './simulated-store.ts';
 

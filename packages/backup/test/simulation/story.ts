@@ -3,25 +3,25 @@
  * database's own history, and never from the archive.
  */
 import assert from 'node:assert/strict';
-import { DamagedArchive } from '../../../src/backup/archive/archive.ts';
-import { mergedName, RANGE_ENTRIES, rangeOf } from '../../../src/backup/archive/format.ts';
-import { History } from '../../../src/backup/archive/history.ts';
-import { findMissing } from '../../../src/backup/archive/holes.ts';
-import { mergeRange } from '../../../src/backup/archive/merge-log.ts';
-import { holdArchive } from '../../../src/backup/archive/retention.ts';
-import { takeOver, takeOverLater } from '../../../src/backup/archive/take-over.ts';
-import { shownWindows } from '../../../src/backup/archive/windows.ts';
+import { DamagedArchive } from '../../src/archive/archive.ts';
+import { mergedName, RANGE_ENTRIES, rangeOf } from '../../src/archive/format.ts';
+import { History } from '../../src/archive/history.ts';
+import { findMissing } from '../../src/archive/holes.ts';
+import { mergeRange } from '../../src/archive/merge-log.ts';
+import { holdArchive } from '../../src/archive/retention.ts';
+import { takeOver, takeOverLater } from '../../src/archive/take-over.ts';
+import { shownWindows } from '../../src/archive/windows.ts';
 import {
   provesUndo,
   discardEarlier,
   endOfReplaced,
   undoTo,
-} from '../../../src/backup/restore/replaced-data.ts';
-import { parseTarget, type RestoreTarget } from '../../../src/backup/restore/restore-target.ts';
-import { messageOf, UserError } from '../../../src/base/errors.ts';
-import { sleep } from '../../../src/base/sleep.ts';
-import { SimulatedProcess, VirtualTime } from '../../simulation/virtual-time.ts';
-import { randomFrom, type Random } from '../../support/random.ts';
+} from '../../src/restore/replaced-data.ts';
+import { parseTarget, type RestoreTarget } from '../../src/restore/restore-target.ts';
+import { messageOf, UserError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { SimulatedProcess, VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { randomFrom, type Random } from '../../../testing/src/random.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { KEEP, SimulatedMachine } from './simulated-machine.ts';
 import { SimulatedStore } from './simulated-store.ts';

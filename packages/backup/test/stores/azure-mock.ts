@@ -2,7 +2,7 @@
  * Azure's Blob API in memory, with a container's retention policy, which the emulator lacks
  * (learn.microsoft.com/azure/storage/blobs/immutable-storage-overview). It checks no signature.
  */
-import { element, textsOf } from '../../../src/backup/store/xml.ts';
+import { element, textsOf } from '../../src/store/xml.ts';
 import type { Lock } from './lock.ts';
 import { download, serve, type Loopback, type Response } from './loopback.ts';
 

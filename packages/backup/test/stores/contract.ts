@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { it } from 'node:test';
-import { Archive, type Entry } from '../../../src/backup/archive/archive.ts';
-import { Locked, type ObjectStore } from '../../../src/backup/store/object-store.ts';
-import { openStore } from '../../../src/backup/store/open-store.ts';
-import { randomFrom } from '../../support/random.ts';
-import { soak } from '../../support/soak.ts';
+import { Archive, type Entry } from '../../src/archive/archive.ts';
+import { Locked, type ObjectStore } from '../../src/store/object-store.ts';
+import { openStore } from '../../src/store/open-store.ts';
+import { randomFrom } from '../../../testing/src/random.ts';
+import { soak } from '../../../testing/src/soak.ts';
 import { FAULTS, faultyProxy, type Fault } from './faulty-proxy.ts';
 import type { Received } from './loopback.ts';
-import { holdArchive, isHeld } from '../../../src/backup/archive/retention.ts';
-import { probeWrites, readRequest, writeRequest } from '../../../src/backup/site/handover.ts';
+import { holdArchive, isHeld } from '../../src/archive/retention.ts';
+import { probeWrites, readRequest, writeRequest } from '../../src/site/handover.ts';
 import type { Lock } from './lock.ts';
 
 export interface Place {

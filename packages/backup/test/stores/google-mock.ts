@@ -3,7 +3,7 @@
  * is a multiple of 256 KiB, and only its start may be kept. It is also the metadata server that gives out its token.
  */
 import { randomUUID } from 'node:crypto';
-import { md5 } from '../../../src/backup/store/bucket-store.ts';
+import { md5 } from '../../src/store/bucket-store.ts';
 import { download, serve, type Loopback, type Received, type Response } from './loopback.ts';
 import type { Lock } from './lock.ts';
 

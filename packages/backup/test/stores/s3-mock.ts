@@ -5,7 +5,7 @@
  * - B2 responds to `If-None-Match` with NotImplemented, and keeps every version (backblaze.com/docs/cloud-storage-s3-compatible-api).
  */
 import { randomUUID } from 'node:crypto';
-import { element, textsOf } from '../../../src/backup/store/xml.ts';
+import { element, textsOf } from '../../src/store/xml.ts';
 import { download, serve, type Loopback, type Received, type Response } from './loopback.ts';
 import type { Lock } from './lock.ts';
 

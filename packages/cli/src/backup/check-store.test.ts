@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { POD_IS_WAITING } from '../../backup/messages.ts';
-import { observedBackup, reportText } from '../../backup/report.ts';
-import type { Rollout } from '../../client/rollout.ts';
+import { POD_IS_WAITING } from '../../../backup/src/messages.ts';
+import { observedBackup, reportText } from '../../../backup/src/report.ts';
+import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
 import type { CommandContext } from '../command.ts';
 import { checkStore } from './check-store.ts';
 

@@ -1,9 +1,9 @@
 /** Lets a `deploy` that names a new object store end only once the backup pod has written to it, from inside the cluster. */
-import { isStagingCopy, POD_IS_WAITING } from '../../backup/messages.ts';
-import { EXIT_FAILED } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { Deployed } from '../../client/deploy.ts';
-import type { Rollout } from '../../client/rollout.ts';
+import { isStagingCopy, POD_IS_WAITING } from '../../../backup/src/messages.ts';
+import { EXIT_FAILED } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { Deployed } from '../../../kubernetes/src/client/deploy.ts';
+import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
 import type { CommandContext } from '../command.ts';
 import { print } from '../display/output.ts';
 

@@ -1,21 +1,21 @@
 /** `holdfast restore` goes back to an earlier state, recovers a table, makes a staging copy, or brings an installation back. */
-import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
+import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
 import { createInterface } from 'node:readline/promises';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../backup/store/location.ts';
-import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
-import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
-import { EXIT_FAILED, UserError } from '../../base/errors.ts';
-import { counted, timeText } from '../../base/format.ts';
-import { recordRestore } from '../../client/backup/record-restore.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../../backup/src/store/location.ts';
+import { parseTarget, type RestoreTarget } from '../../../backup/src/restore/restore-target.ts';
+import type { VolumeChoice } from '../../../backup/src/volumes/plan-volumes.ts';
+import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
+import { counted, timeText } from '../../../base/src/format.ts';
+import { recordRestore } from '../../../client/src/backup/record-restore.ts';
 import {
   flagsOfCopy,
   planRestore,
   planSecrets,
   type FinishedRestore,
   type PlannedRestore,
-} from '../../client/backup/restore.ts';
-import { connect, onPlatform } from '../../client/connect.ts';
-import { targetFlags } from '../../client/problems.ts';
+} from '../../../client/src/backup/restore.ts';
+import { connect, onPlatform } from '../../../client/src/connect.ts';
+import { targetFlags } from '../../../client/src/problems.ts';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';

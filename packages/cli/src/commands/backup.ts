@@ -37,19 +37,19 @@ export function addBackup(addCommand: AddCommand): void {
   addCommand(
     'serve',
     'run the backup process; the controller starts it',
-    async (c) => (await import('../../daemon/backup.ts')).backupServe(c),
+    async (c) => (await import('../daemon/backup.ts')).backupServe(c),
     hidden,
   );
   addCommand(
     'agent',
     "serve a volume's files to the backup pod",
-    async (c) => (await import('../../daemon/volume-agent.ts')).volumeAgent(c),
+    async (c) => (await import('../daemon/volume-agent.ts')).volumeAgent(c),
     hidden,
   );
   addCommand(
     'operation',
     'run one operation in the backup pod',
-    async (c) => (await import('../../daemon/backup.ts')).backupOperation(c),
+    async (c) => (await import('../daemon/backup.ts')).backupOperation(c),
     hidden,
   );
 }
@@ -60,7 +60,7 @@ export function addRestore(add: AddCommand): void {
       'restore',
       'go back to an earlier state of the database and the volumes, or bring a lost installation back',
       async (c, o) => {
-        (await import('../../base/buffer-garbage.ts')).keepHeapSmall();
+        (await import('../../../base/src/buffer-garbage.ts')).keepHeapSmall();
         return (await import('../backup/restore.ts')).restore(o, c);
       },
       {

@@ -71,7 +71,7 @@ export function addLedger(addCommand: AddCommand): void {
   addCommand(
     'serve',
     'run a ledger process; the controller starts it',
-    async (c) => (await import('../../daemon/ledger.ts')).ledgerServe(c),
+    async (c) => (await import('../daemon/ledger.ts')).ledgerServe(c),
     { hidden: true },
   );
 }

@@ -2,21 +2,21 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { BackupService } from '../backup/archiver/backup-service.ts';
-import { backupProcess, serveControl } from '../backup/archiver/control.ts';
-import type { Installation } from '../backup/installation.ts';
-import type { OperationCalls, OperationName } from '../backup/operations.ts';
-import { REPORT_INTERVAL, reportText, type BackupStatus } from '../backup/report.ts';
-import { SETTINGS_VARIABLE, type BackupSettings } from '../backup/settings.ts';
-import { serve } from '../base/calls/serve.ts';
-import { textIn } from '../base/environment.ts';
-import { messageOf } from '../base/errors.ts';
-import { replaceFile } from '../base/files.ts';
-import { createLogger, type Log } from '../base/log.ts';
-import { sleep } from '../base/sleep.ts';
-import { serveLive } from '../base/liveness/live-server.ts';
-import { LIVE_PORT } from '../platform/kubernetes/objects/own-probes.ts';
-import type { DaemonContext } from './context.ts';
+import { BackupService } from '../../../backup/src/archiver/backup-service.ts';
+import { backupProcess, serveControl } from '../../../backup/src/archiver/control.ts';
+import type { Installation } from '../../../backup/src/installation.ts';
+import type { OperationCalls, OperationName } from '../../../backup/src/operations.ts';
+import { REPORT_INTERVAL, reportText, type BackupStatus } from '../../../backup/src/report.ts';
+import { SETTINGS_VARIABLE, type BackupSettings } from '../../../backup/src/settings.ts';
+import { serve } from '../../../base/src/calls/serve.ts';
+import { textIn } from '../../../base/src/environment.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { replaceFile } from '../../../base/src/files.ts';
+import { createLogger, type Log } from '../../../base/src/log.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { serveLive } from '../../../base/src/liveness/live-server.ts';
+import { LIVE_PORT } from '../../../kubernetes/src/platform/objects/own-probes.ts';
+import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 
 /** How often the state is checked for a change, and how often progress is passed on, in ms. */
 const STATE_POLL = 100;
@@ -37,7 +37,7 @@ export async function backupServe(context: DaemonContext): Promise<number> {
   const service =
     installation.settings.site === undefined
       ? new BackupService(installation, log)
-      : new (await import('../backup/site/site-service.ts')).SiteService(installation, log);
+      : new (await import('../../../backup/src/site/site-service.ts')).SiteService(installation, log);
   using servers = new DisposableStack();
   servers.use(await serveControl(service, installation.socket));
   // The controller of a machine makes the same call itself.
@@ -57,15 +57,15 @@ function isInPod(env: DaemonContext['env']): boolean {
 async function placeOf({ env, cwd }: DaemonContext): Promise<Place> {
   const settings = JSON.parse(textIn(env, SETTINGS_VARIABLE)) as BackupSettings;
   if (isInPod(env)) {
-    const { podClient, podInstallation } = await import('../platform/kubernetes/backup/pod-installation.ts');
+    const { podClient, podInstallation } = await import('../../../kubernetes/src/platform/backup/pod-installation.ts');
     const client = await podClient(env);
     const installation = podInstallation(settings, env, client);
     return { installation, report: installation.report, [Symbol.dispose]: () => client.close() };
   }
   const [{ machineInstallation }, { backupFiles }, { stateFolder }] = await Promise.all([
-    import('../platform/machine/backup/machine-installation.ts'),
-    import('../platform/machine/backup/backup-files.ts'),
-    import('../platform/machine/state/state-folder.ts'),
+    import('../../../machine/src/platform/backup/machine-installation.ts'),
+    import('../../../machine/src/platform/backup/backup-files.ts'),
+    import('../../../machine/src/platform/state/state-folder.ts'),
   ]);
   const state = stateFolder(dirname(cwd));
   const installation = machineInstallation(state, settings, env);
@@ -114,7 +114,7 @@ async function keepReporting(
 
 /** Serves one call on stdin and stdout. Kubernetes closes stdin when the client is gone, which interrupts it. */
 export async function backupOperation(context: DaemonContext): Promise<number> {
-  const { OPERATIONS, runOperation } = await import('../backup/operations.ts');
+  const { OPERATIONS, runOperation } = await import('../../../backup/src/operations.ts');
   using place = await placeOf(context);
   const gone = new AbortController();
   const signal = AbortSignal.any([gone.signal, context.interrupted]);

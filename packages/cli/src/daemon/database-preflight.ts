@@ -1,8 +1,8 @@
 /** The process of the preflight Job, which checks a database image and its settings against the running servers. */
-import { OperationError } from '../base/errors.ts';
-import { agentStateSchema } from '../database/agent/agent-state.ts';
-import { preflightSchema } from '../database/server/preflight-request.ts';
-import { preflight } from '../database/server/preflight.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { agentStateSchema } from '../../../mariadb-ha/src/agent/agent-state.ts';
+import { preflightSchema } from '../../../mariadb-ha/src/server/preflight-request.ts';
+import { preflight } from '../../../mariadb-ha/src/server/preflight.ts';
 
 const AGENT_TIMEOUT_MS = 10_000;
 

@@ -1,28 +1,28 @@
 /** `holdfast sql-proxy` is the SQL proxy of an application on a machine. */
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { listenOnSocket } from '../base/calls/http.ts';
-import { serve } from '../base/calls/serve.ts';
-import { textIn } from '../base/environment.ts';
-import { createLogger } from '../base/log.ts';
-import type { Account } from '../database/accounts.ts';
-import { rankQueries } from '../database/activity/query-ranking.ts';
-import { QueryStore } from '../database/activity/query-store.ts';
-import { parseAccounts, readAccountFiles } from '../database/agent/account-files.ts';
-import { passwordHashes, type PasswordHashes } from '../database/proxy/protocol/handshake.ts';
-import { pollUntil } from '../base/poll.ts';
-import { DRAIN_TIMING, singleServerFeed } from '../database/proxy/routing/news-feed.ts';
-import type { AgentAddress, Role } from '../database/proxy/routing/news.ts';
-import { remoteNews } from '../database/proxy/routing/remote-news.ts';
-import { Routes } from '../database/proxy/routing/routes.ts';
-import { SqlProxy } from '../database/proxy/sql-proxy.ts';
+import { listenOnSocket } from '../../../base/src/calls/http.ts';
+import { serve } from '../../../base/src/calls/serve.ts';
+import { textIn } from '../../../base/src/environment.ts';
+import { createLogger } from '../../../base/src/log.ts';
+import type { Account } from '../../../mariadb/src/accounts.ts';
+import { rankQueries } from '../../../mariadb/src/activity/query-ranking.ts';
+import { QueryStore } from '../../../mariadb/src/activity/query-store.ts';
+import { parseAccounts, readAccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
+import { passwordHashes, type PasswordHashes } from '../../../sql-proxy/src/protocol/handshake.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { DRAIN_TIMING, singleServerFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
+import type { AgentAddress, Role } from '../../../sql-proxy/src/routing/news.ts';
+import { remoteNews } from '../../../sql-proxy/src/routing/remote-news.ts';
+import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
+import { SqlProxy } from '../../../sql-proxy/src/sql-proxy.ts';
 import {
   START_VARIABLE,
   type ProxyControl,
   type ProxyStart,
   type ProxyTarget,
-} from '../platform/machine/database/sql-proxy-control.ts';
-import type { DaemonContext } from './context.ts';
+} from '../../../machine/src/platform/database/sql-proxy-control.ts';
+import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 
 const HOST = '127.0.0.1';
 /** This address stands for the news that the proxy makes itself, because a single server has no agent. */

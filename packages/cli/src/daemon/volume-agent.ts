@@ -1,13 +1,13 @@
 /** The process in a volume agent's pod. */
 import { once } from 'node:events';
-import { LocalVolume } from '../backup/volumes/files/local-volume.ts';
-import { volumeServer } from '../backup/volumes/files/volume-api.ts';
-import { OperationError } from '../base/errors.ts';
-import { serveLive } from '../base/liveness/live-server.ts';
-import { groupCertificate } from '../database/agent/account-files.ts';
-import { LIVE_PORT } from '../platform/kubernetes/objects/own-probes.ts';
-import { AGENT_MOUNTS, AGENT_PORT } from '../platform/kubernetes/volumes/agent-protocol.ts';
-import type { DaemonContext } from './context.ts';
+import { LocalVolume } from '../../../backup/src/volumes/files/local-volume.ts';
+import { volumeServer } from '../../../backup/src/volumes/files/volume-api.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { serveLive } from '../../../base/src/liveness/live-server.ts';
+import { groupCertificate } from '../../../mariadb-ha/src/agent/account-files.ts';
+import { LIVE_PORT } from '../../../kubernetes/src/platform/objects/own-probes.ts';
+import { AGENT_MOUNTS, AGENT_PORT } from '../../../kubernetes/src/platform/volumes/agent-protocol.ts';
+import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 
 /** Runs until it is signalled. */
 export async function volumeAgent({ interrupted }: DaemonContext): Promise<number> {

@@ -1,9 +1,9 @@
 /** Polls the status and shows progress. */
-import { OperationError } from '../../base/errors.ts';
-import type { Target } from '../../client/app-client.ts';
-import { untilOldUsersLeave } from '../../client/readiness.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { AppStatus } from '../../controller/control.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { untilOldUsersLeave } from '../../../client/src/readiness.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
 import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';
 

@@ -2,12 +2,12 @@
  * Shows what each component is waiting for, how long it took and where it listens. On a terminal the lines are redrawn
  * in place. Elsewhere each component is printed once, when it is ready.
  */
-import { withTargetFlags } from '../../base/advice.ts';
-import { duration } from '../../base/format.ts';
-import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '../../client/readiness.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import { folded } from '../../controller/problems/problem-text.ts';
-import { describeStep } from '../../scaling/canary/verdict.ts';
+import { withTargetFlags } from '../../../base/src/advice.ts';
+import { duration } from '../../../base/src/format.ts';
+import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '../../../client/src/readiness.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { folded } from '../../../engine/src/controller/problems/problem-text.ts';
+import { describeStep } from '../../../engine/src/scaling/canary/verdict.ts';
 import { LiveDisplay } from './live-display.ts';
 import { painter, type Paint } from './render-status.ts';
 

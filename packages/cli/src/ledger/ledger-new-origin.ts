@@ -2,13 +2,13 @@
  * `holdfast ledger new-origin` lets logs continue from what the database has now. It first names the receipts that this
  * gives up.
  */
-import { OperationError, UserError } from '../../base/errors.ts';
-import type { LedgerAccess } from '../../client/app-client.ts';
-import { connectLedger } from '../../client/connect.ts';
-import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
-import { parseCheckpoint } from '../../ledger/checkpoint.ts';
-import type { Ledger } from '../../ledger/client/ledger.ts';
-import { lostReceipts, REPAIR, whatChanged, type Divergence } from '../../ledger/divergence.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import type { LedgerAccess } from '../../../client/src/app-client.ts';
+import { connectLedger } from '../../../client/src/connect.ts';
+import type { CheckpointStore } from '../../../ledger/src/checkpoint-store.ts';
+import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
+import type { Ledger } from '../../../ledger/src/client/ledger.ts';
+import { lostReceipts, REPAIR, whatChanged, type Divergence } from '../../../ledger/src/divergence.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { asUserError } from './ledger.ts';

@@ -1,13 +1,13 @@
 /** `holdfast ledger append`, `tail`, `prove`, `checkpoint`, `key` and `erase`. */
 import { isUtf8 } from 'node:buffer';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { printable } from '../../base/format.ts';
-import { connectLedger } from '../../client/connect.ts';
-import { parseCheckpoint } from '../../ledger/checkpoint.ts';
-import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
-import type { Ledger } from '../../ledger/client/ledger.ts';
-import type { Entry } from '../../ledger/entry.ts';
-import { MAX_PAYLOAD_BYTES } from '../../ledger/limits.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { printable } from '../../../base/src/format.ts';
+import { connectLedger } from '../../../client/src/connect.ts';
+import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
+import { LedgerConflictError, LedgerRefusedError } from '../../../ledger/src/client/ledger-error.ts';
+import type { Ledger } from '../../../ledger/src/client/ledger.ts';
+import type { Entry } from '../../../ledger/src/entry.ts';
+import { MAX_PAYLOAD_BYTES } from '../../../ledger/src/limits.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 

@@ -1,7 +1,7 @@
 /** `holdfast migrate record` records the statements that the running version sends, for `migrate lint`. */
 import { join } from 'node:path';
-import { readIfThere, writeFileSafely } from '../../base/files.ts';
-import { serviceOf } from '../../database/accounts.ts';
+import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
+import { serviceOf } from '../../../mariadb/src/accounts.ts';
 import {
   mergedRecordings,
   parseRecording,
@@ -9,12 +9,12 @@ import {
   recordingText,
   type RecordedStatement,
   type StatementRecording,
-} from '../../migration/lint/recording.ts';
+} from '../../../migrator/src/lint/recording.ts';
 import {
   recordStatements,
   type RecordProgress,
   type StatementRecord,
-} from '../../migration/record/record-statements.ts';
+} from '../../../migrator/src/record/record-statements.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { durationOf } from '../duration-option.ts';

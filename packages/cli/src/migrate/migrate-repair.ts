@@ -1,9 +1,9 @@
 /** `holdfast migrate repair` records a person's decision on whether an interrupted statement took effect. */
-import { UserError } from '../../base/errors.ts';
-import { canonical } from '../../migration/files/file-names.ts';
-import { ownName } from '../../migration/locks/lease.ts';
-import { describeProgress } from '../../migration/progress.ts';
-import { repairMigration } from '../../migration/repair.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { canonical } from '../../../migrator/src/files/file-names.ts';
+import { ownName } from '../../../migrator/src/locks/lease.ts';
+import { describeProgress } from '../../../migrator/src/progress.ts';
+import { repairMigration } from '../../../migrator/src/repair.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';

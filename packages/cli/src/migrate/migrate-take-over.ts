@@ -1,12 +1,12 @@
 /** `holdfast migrate take-over` and `baseline` adopt an existing database. */
-import { counted } from '../../base/format.ts';
-import { ownName } from '../../migration/locks/lease.ts';
-import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
+import { counted } from '../../../base/src/format.ts';
+import { ownName } from '../../../migrator/src/locks/lease.ts';
+import { describeProgress, type MigrationProgress } from '../../../migrator/src/progress.ts';
 import {
   baselineDatabase,
   adoptDatabase,
   type AdoptionReport,
-} from '../../migration/adopt/adopt-database.ts';
+} from '../../../migrator/src/adopt/adopt-database.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly, readSet, shadowSettings } from './migrate-database.ts';

@@ -3,10 +3,10 @@
  * loads none of the code that applies migrations.
  */
 import { durationOf } from '../duration-option.ts';
-import type { ReportWait } from '../../database/wait.ts';
-import { readMigrations } from '../../migration/files/source.ts';
-import { isSupersededIn } from '../../migration/set-variables.ts';
-import { waitForMigrations } from '../../migration/wait.ts';
+import type { ReportWait } from '../../../mariadb/src/wait.ts';
+import { readMigrations } from '../../../migrator/src/files/source.ts';
+import { isSupersededIn } from '../../../migrator/src/set-variables.ts';
+import { waitForMigrations } from '../../../migrator/src/wait.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly } from './migrate-database.ts';

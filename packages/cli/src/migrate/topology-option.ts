@@ -1,8 +1,8 @@
 /** Finds the topology for which a `migrate` command checks tables. */
 import { resolve } from 'node:path';
-import { loadApp } from '../../app/load.ts';
-import { hasSeveralServers, type SeveralServers } from '../../database/several-servers.ts';
-import { UserError } from '../../base/errors.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { hasSeveralServers, type SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { UserError } from '../../../base/src/errors.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 
 export interface TopologyOptions extends CommonOptions {

@@ -2,10 +2,10 @@
  * Gives a `migrate` command its database in DATABASE_URL, on either platform. The files and the shadow database are always
  * on this machine.
  */
-import { loadApp } from '../../app/load.ts';
-import { connect, onPlatform } from '../../client/connect.ts';
-import { migratorUser } from '../../database/accounts.ts';
-import { localDatabase } from '../../client/local-database.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { connect, onPlatform } from '../../../client/src/connect.ts';
+import { migratorUser } from '../../../mariadb/src/accounts.ts';
+import { localDatabase } from '../../../machine/src/client/local-database.ts';
 import { requireContextForNamespace } from '../cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import {

@@ -5,34 +5,34 @@ import {
   forcedLoss,
   SESSIONS_STAY,
   siteFacts,
-} from '../../backup/site/site-text.ts';
+} from '../../../backup/src/site/site-text.ts';
 import {
   OutdatedPromotion,
   type PlannedPromotion,
   planPromotion,
   type Promoted,
-} from '../../client/site/promotion.ts';
+} from '../../../client/src/site/promotion.ts';
 import {
   beginFollowing,
   compareSite,
   planFollow,
   type SiteReport,
   siteReport,
-} from '../../client/site/replica.ts';
+} from '../../../client/src/site/replica.ts';
 import { type CommandContext, type CommonOptions, targetOf } from '../command.ts';
-import { timeText, counted } from '../../base/format.ts';
-import { EXIT_FAILED, UserError } from '../../base/errors.ts';
+import { timeText, counted } from '../../../base/src/format.ts';
+import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { requireConsent, heldNote, type RestoreOptions, start } from '../backup/restore.ts';
 import { printJson, print } from '../display/output.ts';
-import { connect } from '../../client/connect.ts';
+import { connect } from '../../../client/src/connect.ts';
 import { readIdentities, type KeyOptions } from '../backup/backup.ts';
-import { withTargetFlags } from '../../base/advice.ts';
-import { targetFlags } from '../../client/problems.ts';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../backup/store/location.ts';
+import { withTargetFlags } from '../../../base/src/advice.ts';
+import { targetFlags } from '../../../client/src/problems.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../../backup/src/store/location.ts';
 import { followRestore } from '../backup/follow-restore.ts';
 import { describePlan } from '../backup/describe-restore.ts';
-import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
+import { parseTarget, type RestoreTarget } from '../../../backup/src/restore/restore-target.ts';
 
 export type FollowOptions = KeyOptions & Pick<RestoreOptions, 'from' | 'registry' | 'copyLogin' | 'yes'>;
 

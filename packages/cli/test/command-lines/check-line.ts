@@ -1,6 +1,6 @@
 /** Checks a command line against the real program, without running it. */
 import type { Command, Option } from 'commander';
-import { commandLine } from '../../src/cli/command-line.ts';
+import { commandLine } from '../../src/command-line.ts';
 import { VALUE, type CommandLine } from './find-lines.ts';
 
 export type Platform = 'machine' | 'Kubernetes';

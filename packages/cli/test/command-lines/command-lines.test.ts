@@ -13,7 +13,7 @@ const FILES = globSync(
     'src/**/*.{ts,tsx,html}',
     'charts/**/*.{yaml,json,tpl,txt}',
   ],
-  { exclude: ['**/node_modules', '**/.holdfast', '**/*.test.ts', 'src/cli/completion.ts'] },
+  { exclude: ['**/node_modules', '**/.holdfast', '**/*.test.ts', 'packages/cli/src/completion.ts'] },
 );
 
 /** Texts in which `holdfast` is followed by a word, but is not the program. */
@@ -41,7 +41,7 @@ function platformOfFile(file: string): Platform | undefined {
 }
 
 /** The commands in these files get `holdfast` put in front later. */
-const COMPOSED = ['src/client/operations.ts', 'src/controller/problems/find-problems.ts'];
+const COMPOSED = ['packages/client/src/operations.ts', 'packages/engine/src/controller/problems/find-problems.ts'];
 
 /** The manual often leaves `holdfast` out too, as in `up --dry-run`. */
 function shortLinesIn(file: string, text: string): CommandLine[] {
@@ -94,9 +94,9 @@ test('every command line in a message or the manual exists, with its flags, on t
 test('command lines are found in every kind of file', (t) => {
   const least = {
     'src/': 200,
-    'src/dashboard/': 2,
-    'src/client/operations.ts': 3,
-    'src/controller/problems/': 9,
+    'packages/dashboard/src/': 2,
+    'packages/client/src/operations.ts': 3,
+    'packages/engine/src/controller/problems/': 9,
     'docs/': 400,
     'charts/': 10,
     'examples/': 10,
@@ -132,7 +132,7 @@ test('a wrong command, flag, argument or platform is caught', () => {
     ['src/client/kubernetes/a.ts', "f('Start it: holdfast up')", /only on a machine/],
     ['src/client/machine/a.ts', "f('Go back: holdfast rollback')", /only on Kubernetes/],
     ['src/client/machine/a.ts', "f('See: holdfast open --port 1')", /only on Kubernetes/],
-    ['src/controller/problems/find-problems.ts', "f('backup lists')", /has no command lists/],
+    ['packages/engine/src/controller/problems/find-problems.ts', "f('backup lists')", /has no command lists/],
   ];
   for (const [file, text, mistake] of broken)
     assert.match(

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { appFromData } from '../../src/app/parse.ts';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { withSortedKeys } from '../../src/platform/key-order.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { withSortedKeys } from '../../../engine/src/platform/key-order.ts';
 import {
   revisionHashes,
   type RenderContext,
-} from '../../src/platform/kubernetes/objects/application-objects.ts';
-import * as commands from '../../src/platform/kubernetes/objects/command-job.ts';
-import { serverAnnotation } from '../../src/platform/kubernetes/objects/database-members.ts';
-import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { appliedHash, withHashAnnotation } from '../../src/platform/kubernetes/objects/resolved-app.ts';
-import * as current from '../simulation/rendered.ts';
-import { checkOut, PREVIOUS } from '../support/released.ts';
+} from '../../../kubernetes/src/platform/objects/application-objects.ts';
+import * as commands from '../../../kubernetes/src/platform/objects/command-job.ts';
+import { serverAnnotation } from '../../../kubernetes/src/platform/objects/database-members.ts';
+import type { Manifest } from '../../../kubernetes/src/platform/objects/manifest.ts';
+import { appliedHash, withHashAnnotation } from '../../../kubernetes/src/platform/objects/resolved-app.ts';
+import * as current from '../../../kubernetes/test/simulation/rendered.ts';
+import { checkOut, PREVIOUS } from '../../../testing/src/released.ts';
 
 const { ledger: _, ...PLAIN } = current.FULL;
 const term = { topologyKey: 'zone', labelSelector: { matchLabels: { b: '1', a: '2' } } };
@@ -102,9 +102,9 @@ function asDeployed(objects: readonly Manifest[]): Partial<RenderContext> {
 }
 
 test('an upgrade from the previous release replaces no instance and repeats no migration', async (t) => {
-  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
+  await using old = await checkOut(PREVIOUS, ['src', 'packages/kubernetes/test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
-  const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
+  const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');
   for (const spec of SPECS) {
     const before = earlier.rendered(spec, USER_OBJECTS);
     const after = current.rendered(spec, asDeployed(before));
@@ -116,16 +116,16 @@ test('an upgrade from the previous release replaces no instance and repeats no m
 });
 
 test('after that upgrade, a migration command does not run again and no service is applied again', async (t) => {
-  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
+  await using old = await checkOut(PREVIOUS, ['src', 'packages/kubernetes/test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
-  const objects = 'src/platform/kubernetes/objects';
-  const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
+  const objects = 'packages/kubernetes/src/platform/objects';
+  const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');
   const { commandSetOf } = await load<typeof commands>(old.folder, `${objects}/command-job.ts`);
   const hashing = await load<{ withHashAnnotation: typeof withHashAnnotation }>(
     old.folder,
     `${objects}/resolved-app.ts`,
   );
-  const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'src/app/parse.ts');
+  const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'packages/spec/src/parse.ts');
   for (const spec of SPECS.slice(2)) {
     const [oldApp, app] = [parser.appFromData(spec), appFromData(spec)];
     const command = commands.migrationCommand(app) ?? assert.fail('no command');

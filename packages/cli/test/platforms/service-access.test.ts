@@ -1,9 +1,9 @@
-/** What the objects of a cluster give to each service. test/machine/ledger.test.ts tries the same with real servers. */
+/** What the objects of a cluster give to each service. e2e/machine/operations/ledger.soak.ts tries the same with real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../src/app/parse.ts';
-import { keysOf } from '../../src/base/raw-value.ts';
-import { FULL, rendered } from '../simulation/rendered.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { keysOf } from '../../../base/src/raw-value.ts';
+import { FULL, rendered } from '../../../kubernetes/test/simulation/rendered.ts';
 
 const SERVICES = {
   web: { image: 'web:1' },

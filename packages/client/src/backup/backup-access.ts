@@ -1,8 +1,8 @@
 /** How commands reach an application's backups, wherever it runs. */
-import type { App } from '../../app/model.ts';
-import type { OperationName, RequestOf, ResultOf } from '../../backup/operations.ts';
-import { notBackedUp, stagingCopyOf } from '../../backup/messages.ts';
-import { UserError } from '../../base/errors.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { OperationName, RequestOf, ResultOf } from '../../../backup/src/operations.ts';
+import { notBackedUp, stagingCopyOf } from '../../../backup/src/messages.ts';
+import { UserError } from '../../../base/src/errors.ts';
 
 export type ShowProgress = (text: string) => void;
 

@@ -1,9 +1,9 @@
 /** Lets the ledger go on after a restore. A log that has lost entries gets a new origin, because its numbers are used again. */
-import { OperationError } from '../../base/errors.ts';
-import { timeText } from '../../base/format.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { parseCheckpoint } from '../../ledger/checkpoint.ts';
-import { lostReceipts } from '../../ledger/divergence.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { timeText } from '../../../base/src/format.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
+import { lostReceipts } from '../../../ledger/src/divergence.ts';
 import type { LedgerAccess } from '../app-client.ts';
 
 export interface LostReceipts {

@@ -1,7 +1,7 @@
-import { NOT_RESTORED_YET } from '../../backup/messages.ts';
-import { UserError } from '../../base/errors.ts';
-import { RELEASE_HOLD } from '../../database/migration-hold.ts';
-import { connect, disconnect } from '../../migration/connection/connect.ts';
+import { NOT_RESTORED_YET } from '../../../backup/src/messages.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { RELEASE_HOLD } from '../../../mariadb/src/migration-hold.ts';
+import { connect, disconnect } from '../../../migrator/src/connection/connect.ts';
 import type { AppClient } from '../app-client.ts';
 
 /** Ends the hold that a restore has put on the migrations. The caller then has them run. */

@@ -1,12 +1,12 @@
 /** Brings the secrets in an archive back into an installation, on either platform. */
-import { vendorOf } from '../../backup/store/location.ts';
-import type { App } from '../../app/model.ts';
-import type { ApplicationState, UserSecrets } from '../../backup/archive/application-state.ts';
-import { identityOf } from '../../backup/archive/keys.ts';
-import { hasSecret, type NeededValues } from '../../backup/find-state.ts';
-import { neededSecrets } from '../../app/needed-secrets.ts';
-import { credentialKeys } from '../../backup/store/store-variables.ts';
-import type { Environment } from '../../base/environment.ts';
+import { vendorOf } from '../../../backup/src/store/location.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { ApplicationState, UserSecrets } from '../../../backup/src/archive/application-state.ts';
+import { identityOf } from '../../../backup/src/archive/keys.ts';
+import { hasSecret, type NeededValues } from '../../../backup/src/find-state.ts';
+import { neededSecrets } from '../../../spec/src/needed-secrets.ts';
+import { credentialKeys } from '../../../backup/src/store/store-variables.ts';
+import type { Environment } from '../../../base/src/environment.ts';
 import type { Target } from '../app-client.ts';
 import { requireSecretNames, secretEntries, type SecretEntry, type SecretStore } from '../secrets/secrets.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOT_ENDED, type CommandEnd } from '../../backup/archive/application-state.ts';
+import { NOT_ENDED, type CommandEnd } from '../../../backup/src/archive/application-state.ts';
 import { undoesMigration } from './undone-migrations.ts';
 
 const PLAN = {

@@ -1,8 +1,8 @@
 /** Decides whether a restore undoes a migration, which must then not run again unasked. Pure. */
-import type { Migrations } from '../../app/model.ts';
-import type { MigrationFacts } from '../../backup/installation-operations.ts';
-import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
-import { journalTable } from '../../database/migration-hold.ts';
+import type { Migrations } from '../../../spec/src/model.ts';
+import type { MigrationFacts } from '../../../backup/src/installation-operations.ts';
+import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
+import { journalTable } from '../../../mariadb/src/migration-hold.ts';
 
 type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges' | 'isAllRead'>;
 

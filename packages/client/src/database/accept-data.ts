@@ -3,12 +3,12 @@
  * --to`.
  */
 import { randomUUID } from 'node:crypto';
-import { loadApp } from '../../app/load.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { ApplicationControl } from '../../controller/control.ts';
-import { acceptance, isMismatchProblem } from '../../database/server/data-record.ts';
-import type { Status } from '../../platform/status.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import type { ApplicationControl } from '../../../engine/src/controller/control.ts';
+import { acceptance, isMismatchProblem } from '../../../mariadb-ha/src/server/data-record.ts';
+import type { Status } from '../../../engine/src/platform/status.ts';
 import type { AppClient, DatabaseClient, Target } from '../app-client.ts';
 
 /** A mounted ConfigMap can take more than a minute to reach its pod, and crash recovery follows. */

@@ -1,11 +1,11 @@
 /** Shows and ends what the database does now, and ranks its statements over time. */
-import type { App, ManagedDatabase } from '../../app/model.ts';
-import { hasSqlProxy } from '../../app/service-access.ts';
-import { defined } from '../../base/defined.ts';
-import { messageOf, OperationError, UserError } from '../../base/errors.ts';
-import type { ServerConnection } from '../../database/activity/connections.ts';
-import type { QueryRanking, RankingRequest } from '../../database/activity/query-ranking.ts';
-import type { KillOutcome, ServerActivity } from '../../database/activity/server-activity.ts';
+import type { App, ManagedDatabase } from '../../../spec/src/model.ts';
+import { hasSqlProxy } from '../../../spec/src/service-access.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
+import type { ServerConnection } from '../../../mariadb/src/activity/connections.ts';
+import type { QueryRanking, RankingRequest } from '../../../mariadb/src/activity/query-ranking.ts';
+import type { KillOutcome, ServerActivity } from '../../../mariadb/src/activity/server-activity.ts';
 
 /** The platform's part. `PlatformAccess.activity` returns it. */
 export interface ActivityAccess {

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createConnection } from 'mysql2/promise';
-import type { App } from '../../app/model.ts';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { requireProgram } from '../../base/programs.ts';
-import { connectionOptions, parseConnectionUrl, redacted } from '../../database/connection-url.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
+import { connectionOptions, parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
 import type { Target } from '../app-client.ts';
 import type { SqlAccess } from './sql-access.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the account that `--login` names. Pure. */
-import type { App } from '../../app/model.ts';
-import { servicesWithAccount } from '../../app/service-access.ts';
-import { UserError } from '../../base/errors.ts';
-import { declaredUser, migratorUser, serviceUser } from '../../database/accounts.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { servicesWithAccount } from '../../../spec/src/service-access.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { declaredUser, migratorUser, serviceUser } from '../../../mariadb/src/accounts.ts';
 
 /** @throws UserError when the application has no such account */
 export function userOfLogin(app: App, login: string): string {

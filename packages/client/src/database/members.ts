@@ -1,6 +1,6 @@
 /** Describes the replication state of database members. Pure. */
-import { warnsOfLostRows } from '../../database/tables/table-safety.ts';
-import type { MemberStatus, Status } from '../../platform/status.ts';
+import { warnsOfLostRows } from '../../../mariadb/src/tables/table-safety.ts';
+import type { MemberStatus, Status } from '../../../engine/src/platform/status.ts';
 
 /** Returns the GTID and the lag, or an empty string when neither is known. */
 export function replicationState({ role, gtid = '', behind }: MemberStatus): string {

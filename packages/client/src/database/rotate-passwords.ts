@@ -1,10 +1,10 @@
 /** Rotates the database's passwords and its servers' certificate without downtime. */
-import { hasDatabaseAccount } from '../../app/service-access.ts';
-import { UserError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import { isDeclaredUser } from '../../database/accounts.ts';
-import type { InstanceStatus } from '../../platform/status.ts';
+import { hasDatabaseAccount } from '../../../spec/src/service-access.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { isDeclaredUser } from '../../../mariadb/src/accounts.ts';
+import type { InstanceStatus } from '../../../engine/src/platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { userOfLogin } from './login.ts';
 

@@ -1,7 +1,7 @@
 /** A port on this machine's loopback interface that leads to the database, for a desktop client. */
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { probeDatabase } from '../../database/probe.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { probeDatabase } from '../../../mariadb/src/probe.ts';
 import type { Target, UrlRequest } from '../app-client.ts';
 import { connect } from '../connect.ts';
 import { listen } from '../local-port.ts';

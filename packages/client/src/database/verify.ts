@@ -1,12 +1,12 @@
 /** Asks the primary's agent to compare all servers, and follows it. The request is in the lease, so it outlives a failover. */
 import { randomUUID } from 'node:crypto';
-import { hasSeveralServers } from '../../database/several-servers.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { sleepOrThrow } from '../../base/sleep.ts';
-import type { LeaseStore } from '../../database/cluster/lease-store.ts';
-import type { DatabaseLease } from '../../database/cluster/lease.ts';
-import { comparisonStatus, type VerifyRequest } from '../../database/verify/comparison-record.ts';
-import type { ComparisonStatus, Difference } from '../../database/verify/comparison-status.ts';
+import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { sleepOrThrow } from '../../../base/src/sleep.ts';
+import type { LeaseStore } from '../../../mariadb-ha/src/cluster/lease-store.ts';
+import type { DatabaseLease } from '../../../mariadb-ha/src/cluster/lease.ts';
+import { comparisonStatus, type VerifyRequest } from '../../../mariadb-ha/src/verify/comparison-record.ts';
+import type { ComparisonStatus, Difference } from '../../../mariadb-ha/src/verify/comparison-status.ts';
 import type { AppClient } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
 

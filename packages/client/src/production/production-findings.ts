@@ -1,7 +1,7 @@
 /** The checks of `doctor --production`. */
-import { readTexts } from '../../app/load.ts';
-import { locateApp } from '../../app/locate.ts';
-import { parseMergedApp } from '../../app/parse.ts';
+import { readTexts } from '../../../spec/src/load.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { parseMergedApp } from '../../../spec/src/parse.ts';
 import type { Target } from '../app-client.ts';
 import { onPlatform, platformOf } from '../connect.ts';
 import type { Finding } from '../finding.ts';

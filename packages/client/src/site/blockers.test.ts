@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MigrationPhase } from '../../migration/files/migration-set.ts';
-import type { FileState, FileStatus } from '../../migration/plan.ts';
+import type { MigrationPhase } from '../../../migrator/src/files/migration-set.ts';
+import type { FileState, FileStatus } from '../../../migrator/src/plan.ts';
 import { journalBlockers, statementBlocker } from './blockers.ts';
 
 function blockersOf(files: readonly [FileState, MigrationPhase?][], isHeld = false): string {

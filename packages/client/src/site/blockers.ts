@@ -3,22 +3,22 @@
  * be known before. `site promote`, `site status` and the drill all ask here.
  */
 import { tmpdir } from 'node:os';
-import { hasSecret } from '../../backup/find-state.ts';
-import type { Inspection } from '../../backup/site/requests.ts';
-import { messageOf } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import { withTarget } from '../../migration/connection/with-target.ts';
-import { requireNoInterruptedImport } from '../../migration/import/interrupted-import.ts';
-import { InvalidMigrations } from '../../migration/migration-failure.ts';
-import { migrationStatus } from '../../migration/migration-status.ts';
-import type { FileStatus } from '../../migration/plan.ts';
-import { type PreviewedStatement, previewMigrations } from '../../migration/preview.ts';
-import { divideByContract } from '../../migration/release-phase.ts';
-import { isPlainSetting, leadingWords } from '../../migration/sql/allowed-statement.ts';
-import { altersTable } from '../../migration/sql/altered-table.ts';
+import { hasSecret } from '../../../backup/src/find-state.ts';
+import type { Inspection } from '../../../backup/src/site/requests.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { withTarget } from '../../../migrator/src/connection/with-target.ts';
+import { requireNoInterruptedImport } from '../../../migrator/src/import/interrupted-import.ts';
+import { InvalidMigrations } from '../../../migrator/src/migration-failure.ts';
+import { migrationStatus } from '../../../migrator/src/migration-status.ts';
+import type { FileStatus } from '../../../migrator/src/plan.ts';
+import { type PreviewedStatement, previewMigrations } from '../../../migrator/src/preview.ts';
+import { divideByContract } from '../../../migrator/src/release-phase.ts';
+import { isPlainSetting, leadingWords } from '../../../migrator/src/sql/allowed-statement.ts';
+import { altersTable } from '../../../migrator/src/sql/altered-table.ts';
 import type { AppClient, Target } from '../app-client.ts';
-import type { App } from '../../app/model.ts';
+import type { App } from '../../../spec/src/model.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
 import { platformOf } from '../connect.ts';
 import { describeProblems, targetFlags } from '../problems.ts';

@@ -1,7 +1,7 @@
 /** What `volume import` and `export` ask of either platform: to run a command where a volume is mounted. */
-import type { App, Volume } from '../../app/model.ts';
-import { UserError } from '../../base/errors.ts';
-import { listed, printable } from '../../base/format.ts';
+import type { App, Volume } from '../../../spec/src/model.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { listed, printable } from '../../../base/src/format.ts';
 import type { ProgramStreams } from '../database/sql-access.ts';
 
 export interface VolumeName {

@@ -1,9 +1,9 @@
 /** A canary's step, the figures of both versions side by side, and the means to steer it. */
 import type { VNode } from 'preact';
-import { withTargetFlags } from '../../base/advice.ts';
-import { duration } from '../../base/format.ts';
-import type { RolloutStatus } from '../../platform/rollout-status.ts';
-import type { ServiceStatus } from '../../platform/status.ts';
+import { withTargetFlags } from '../../../base/src/advice.ts';
+import { duration } from '../../../base/src/format.ts';
+import type { RolloutStatus } from '../../../engine/src/platform/rollout-status.ts';
+import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
 import { number, percent } from './format.ts';
 import { Card, State } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';

@@ -1,11 +1,11 @@
 /** The application from left to right: routes, services with their instances, the data, and its copies. */
 import { Fragment, type ComponentChildren, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { BackupStatus } from '../../backup/report.ts';
-import { duration } from '../../base/format.ts';
-import { instanceState } from '../../controller/problems/problem-text.ts';
-import { readyText } from '../../platform/ready-text.ts';
-import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+import type { BackupStatus } from '../../../backup/src/report.ts';
+import { duration } from '../../../base/src/format.ts';
+import { instanceState } from '../../../engine/src/controller/problems/problem-text.ts';
+import { readyText } from '../../../engine/src/platform/ready-text.ts';
+import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
 import type { Snapshot } from '../view.ts';
 import { serverState, Shape, State, toneOf, wordOf } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';

@@ -1,6 +1,6 @@
 /** What a platform provides so that capacity can be measured on it. */
-import type { App } from '../app/model.ts';
-import type { Target } from '../client/app-client.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import type { MeasurementSetup } from './measure-capacity.ts';

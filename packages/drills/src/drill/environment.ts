@@ -1,8 +1,8 @@
 /** Builds the part of a drill's environment that `AppClient` provides on both platforms. */
-import type { App } from '../app/model.ts';
-import type { AppClient, Target } from '../client/app-client.ts';
-import { readLease } from '../client/database/health.ts';
-import { switchPrimary } from '../client/database/switchover.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { AppClient, Target } from '../../../client/src/app-client.ts';
+import { readLease } from '../../../client/src/database/health.ts';
+import { switchPrimary } from '../../../client/src/database/switchover.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import type { DrillEnvironment } from './faults/fault.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { anyStatus, HEALTHY, OUTAGE, service } from '../../test/support/statuses.ts';
-import type { AppStatus } from '../controller/control.ts';
-import { problemsOf } from '../controller/problems/find-problems.ts';
+import { anyStatus, HEALTHY, OUTAGE, service } from '../../../engine/test/statuses.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { problemsOf } from '../../../engine/src/controller/problems/find-problems.ts';
 import { judgeFirstProblem, watchFirstProblem, judgeWithoutController } from './first-problem.ts';
 
 const NAMED = { named: 'database: no primary has been elected yet' };

@@ -1,10 +1,10 @@
 /** Waits for an application to be healthy, before a fault and after it. */
-import type { App } from '../app/model.ts';
-import { sleep } from '../base/sleep.ts';
-import { describeProblems } from '../client/problems.ts';
-import type { ApplicationControl } from '../controller/control.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { describeProblems } from '../../../client/src/problems.ts';
+import type { ApplicationControl } from '../../../engine/src/controller/control.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import type { ServiceStatus, Status } from '../platform/status.ts';
+import type { ServiceStatus, Status } from '../../../engine/src/platform/status.ts';
 
 /** The time allowed for recovery on top of the file's own timeouts, in ms. */
 const RECOVERY_TIMEOUT = 90_000;

@@ -3,13 +3,13 @@
  * server has acknowledged. Those must all be there afterwards, whatever has crashed.
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../base/errors.ts';
-import { sleep } from '../base/sleep.ts';
-import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { connectionOptions } from '../database/connection-url.ts';
-import { errorNumber } from '../database/server-error.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
+import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { closeConnection } from '../database/close-connection.ts';
+import { closeConnection } from '../../../mariadb/src/close-connection.ts';
 import { NO_SUCH_TABLE } from './old-version.ts';
 import {
   requireFreeSchema,

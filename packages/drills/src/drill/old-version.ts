@@ -3,12 +3,12 @@
  * statements may fail.
  */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { messageOf } from '../base/errors.ts';
-import { sleep } from '../base/sleep.ts';
-import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { connectionOptions } from '../database/connection-url.ts';
-import { errorNumber } from '../database/server-error.ts';
-import { closeConnection } from '../database/close-connection.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
+import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { closeConnection } from '../../../mariadb/src/close-connection.ts';
 import { WRITE_PAUSE, WRITES_TIMEOUT } from './writes.ts';
 
 const STATEMENTS = [

@@ -2,13 +2,13 @@
  * Proves that the backups work: writes rows to a table of its own, drops it, and restores the moment in between on a scratch
  * server. It needs no virtual users, because the live data is never touched.
  */
-import { DRILL_TABLE } from '../backup/drill-table.ts';
-import { counted, timeText } from '../base/format.ts';
-import type { Target } from '../client/app-client.ts';
-import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { connect } from '../client/connect.ts';
-import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { connect as connectDatabase, disconnect } from '../migration/connection/connect.ts';
+import { DRILL_TABLE } from '../../../backup/src/drill-table.ts';
+import { counted, timeText } from '../../../base/src/format.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import type { ShowProgress } from '../../../client/src/backup/backup-access.ts';
+import { connect } from '../../../client/src/connect.ts';
+import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
+import { connect as connectDatabase, disconnect } from '../../../migrator/src/connection/connect.ts';
 
 export const RESTORE_DRILL = {
   name: 'restore',

@@ -1,9 +1,9 @@
 /** The writes that a drill makes itself, so that there is something to lose. */
-import { abortable } from '../base/abortable.ts';
-import { UserError } from '../base/errors.ts';
-import { pollUntil } from '../base/poll.ts';
-import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { parseConnectionUrl } from '../database/connection-url.ts';
+import { abortable } from '../../../base/src/abortable.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
+import { parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
 import { Interrupted } from '../load/interrupted.ts';
 
 /** The pause between two writes, in ms. */

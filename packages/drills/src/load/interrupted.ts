@@ -1,4 +1,4 @@
-import { OperationError } from '../base/errors.ts';
+import { OperationError } from '../../../base/src/errors.ts';
 
 /** Thrown when the user interrupts a load test. */
 export class Interrupted extends OperationError {

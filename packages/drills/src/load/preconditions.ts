@@ -1,10 +1,10 @@
 /** The checks and options that `capacity` and `drill` share on both platforms. */
-import type { App } from '../app/model.ts';
-import { UserError } from '../base/errors.ts';
-import { pollUntil } from '../base/poll.ts';
-import type { AppClient, Target } from '../client/app-client.ts';
-import { describeProblems, targetFlags } from '../client/problems.ts';
-import type { AppStatus } from '../controller/control.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { AppClient, Target } from '../../../client/src/app-client.ts';
+import { describeProblems, targetFlags } from '../../../client/src/problems.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
 import type { ScenarioChoice } from './scenario/find-scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../app/parse.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
 import type {
   InstanceObservation,
   ObjectObservation,
@@ -8,10 +8,10 @@ import type {
   RolloutObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../../test/support/sample-observations.ts';
+import { sampleInstance } from '../../test/sample-observations.ts';
 import { componentOfStep } from '../platform/step.ts';
-import { equallyWeighted } from '../routing/tables/member.ts';
-import { steadyTable } from '../routing/tables/steady.ts';
+import { equallyWeighted } from '../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../router/src/tables/steady.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
 import { CLUSTER_PHASES, isSettled, plan, type NamedPhasePlan } from './plan.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { OUTAGE } from '../../test/support/statuses.ts';
-import { BARE_STATUS } from '../../test/support/sample-observations.ts';
+import { OUTAGE } from '../../test/statuses.ts';
+import { BARE_STATUS } from '../../test/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { conditionsOf } from './conditions.ts';
 import type { ReconcileResult } from './reconcile.ts';

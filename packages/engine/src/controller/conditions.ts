@@ -3,13 +3,13 @@
  * `kubectl wait` use to decide whether a resource is ready. Each message says what is the case and, if a person must
  * act, what to do. Pure.
  */
-import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../backup/messages.ts';
-import { withTargetFlags } from '../base/advice.ts';
-import { firstLine } from '../base/format.ts';
-import { withoutQuotes } from '../base/quoted-text.ts';
-import { defined } from '../base/defined.ts';
-import { isHoldReason } from '../database/migration-hold.ts';
-import { isDataLost } from '../database/recovery/lost-data.ts';
+import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/src/messages.ts';
+import { withTargetFlags } from '../../../base/src/advice.ts';
+import { firstLine } from '../../../base/src/format.ts';
+import { withoutQuotes } from '../../../base/src/quoted-text.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { isHoldReason } from '../../../mariadb/src/migration-hold.ts';
+import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
 import type { Status } from '../platform/status.ts';
 import { healthConditions } from './health-conditions.ts';
 import { problemsOf } from './problems/find-problems.ts';

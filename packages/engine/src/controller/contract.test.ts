@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { appFromData } from '../app/parse.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
 import type {
   ContractObservation,
   InstanceObservation,
@@ -10,7 +10,7 @@ import type {
   Observation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../../test/support/sample-observations.ts';
+import { sampleInstance } from '../../test/sample-observations.ts';
 import {
   announcedContract,
   contractBlocker,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../app/model.ts';
-import { parseApp } from '../app/parse.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
 import type { ObjectObservation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
-import { sampleObservation } from '../../test/support/sample-observations.ts';
+import { sampleObservation } from '../../test/sample-observations.ts';
 import type { ClusterStep, UpkeepStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';

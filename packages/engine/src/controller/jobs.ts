@@ -1,10 +1,10 @@
 /** Decides when scheduled jobs are held, on both platforms, and computes their status. Pure. */
-import { jobId } from '../app/jobs/job-id.ts';
-import { nextTick } from '../app/jobs/ticks.ts';
-import type { ScheduledJob } from '../app/model.ts';
-import { defined } from '../base/defined.ts';
-import { OperationError, UserError } from '../base/errors.ts';
-import { timeText } from '../base/format.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import { nextTick } from '../../../spec/src/jobs/ticks.ts';
+import type { ScheduledJob } from '../../../spec/src/model.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { timeText } from '../../../base/src/format.ts';
 import type { JobObservation, JobStatus } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { PhaseInput } from './phase.ts';

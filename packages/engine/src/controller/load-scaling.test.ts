@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../app/parse.ts';
-import { sampleInstance, sampleObservation } from '../../test/support/sample-observations.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
+import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import { STABILIZATION_WINDOW_MS } from '../scaling/autoscaler.ts';
 import type { Desired } from './desired.ts';
 import { LoadScaling } from './load-scaling.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseApp } from '../app/parse.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
 import { servingOf, withServing } from '../release/serving.ts';
 import type { ReleaseStep } from '../release/state.ts';
 import type {
@@ -12,12 +12,12 @@ import type {
   RouterObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance } from '../../test/support/sample-observations.ts';
+import { sampleInstance } from '../../test/sample-observations.ts';
 import { componentOfStep, type MachineStep } from '../platform/step.ts';
-import { SLOTS } from '../protocol/slot.ts';
-import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
-import { equallyWeighted } from '../routing/tables/member.ts';
-import { steadyTable } from '../routing/tables/steady.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { ownerOf, slotCounts, type OwnerTable } from '../../../router/src/owner-table.ts';
+import { equallyWeighted } from '../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../router/src/tables/steady.ts';
 import { drillCanary } from '../scaling/canary/drill-canary.ts';
 import { CanaryWatch } from './canary/watch.ts';
 import type { Desired } from './desired.ts';

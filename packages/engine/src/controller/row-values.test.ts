@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, service } from '../../test/support/statuses.ts';
-import { unquoted } from '../base/quoted-text.ts';
-import { diagnose } from '../database/server/diagnosis.ts';
-import type { MigrationFile, Statement } from '../migration/files/migration-set.ts';
-import { failureText, MigrationFailure } from '../migration/migration-failure.ts';
+import { HEALTHY, service } from '../../test/statuses.ts';
+import { unquoted } from '../../../base/src/quoted-text.ts';
+import { diagnose } from '../../../mariadb/src/server/diagnosis.ts';
+import type { MigrationFile, Statement } from '../../../migrator/src/files/migration-set.ts';
+import { failureText, MigrationFailure } from '../../../migrator/src/migration-failure.ts';
 import { conditionsOf, published } from './conditions.ts';
 import type { AppStatus } from './control.ts';
 import { concernsOf } from './notify/concerns.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BARE_STATUS } from '../../test/support/sample-observations.ts';
+import { BARE_STATUS } from '../../test/sample-observations.ts';
 import type { Status } from '../platform/status.ts';
 import { statusMetrics } from './status-metrics.ts';
 

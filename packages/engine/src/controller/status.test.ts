@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../app/parse.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
 import type { InstanceObservation } from '../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../test/support/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import type { InstanceStatus, ServiceStatus } from '../platform/status.ts';
-import type { TableChange } from '../routing/table-history.ts';
-import { equallyWeighted } from '../routing/tables/member.ts';
-import { steadyTable } from '../routing/tables/steady.ts';
+import type { TableChange } from '../../../router/src/table-history.ts';
+import { equallyWeighted } from '../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../router/src/tables/steady.ts';
 import { statusOf, withStickySessions } from './status.ts';
 
 const app = parseApp(

@@ -1,10 +1,10 @@
 /** Computes an application's status from the desired state, an observation and the plan. Pure. */
-import type { App, Service } from '../app/model.ts';
-import { restoreAdvice } from '../backup/messages.ts';
-import { volumesWithoutBackup } from '../app/unprotected-volumes.ts';
-import { defined } from '../base/defined.ts';
-import { hostAndPort } from '../base/host-and-port.ts';
-import { isDataLost } from '../database/recovery/lost-data.ts';
+import type { App, Service } from '../../../spec/src/model.ts';
+import { restoreAdvice } from '../../../backup/src/messages.ts';
+import { volumesWithoutBackup } from '../../../spec/src/unprotected-volumes.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { hostAndPort } from '../../../base/src/host-and-port.ts';
+import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
 import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
 import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import {
@@ -15,10 +15,10 @@ import {
   type ServiceStatus,
   type Status,
 } from '../platform/status.ts';
-import { isReplicated, type ReplicatedTable } from '../routing/handoff/replicated-table.ts';
-import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
-import { latestLoss, type LostSessions, type TableChange } from '../routing/table-history.ts';
-import { WARM } from '../routing/warm-up.ts';
+import { isReplicated, type ReplicatedTable } from '../../../router/src/handoff/replicated-table.ts';
+import { NOBODY, slotCounts, type OwnerTable } from '../../../router/src/owner-table.ts';
+import { latestLoss, type LostSessions, type TableChange } from '../../../router/src/table-history.ts';
+import { WARM } from '../../../router/src/warm-up.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import { contractStatus } from './contract.ts';
 import type { Desired } from './desired.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../app/parse.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
 import type { InstanceObservation, Observation, RolloutObservation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { sampleInstance, sampleObservation } from '../../test/support/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile } from './reconcile.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../app/parse.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../test/support/sample-observations.ts';
+import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import type { Desired } from './desired.ts';
 import { unreadyInstances } from './unready-instances.ts';
 

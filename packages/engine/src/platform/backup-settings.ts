@@ -1,10 +1,10 @@
 /** Derives the settings of the backup process from an application. Pure. */
-import { jobId } from '../app/jobs/job-id.ts';
-import type { App } from '../app/model.ts';
-import { stopsForRestore } from '../app/volumes.ts';
-import type { BackupSettings } from '../backup/settings.ts';
-import { defined } from '../base/defined.ts';
-import { shapingSettings } from '../database/backup/replay-settings.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { stopsForRestore } from '../../../spec/src/volumes.ts';
+import type { BackupSettings } from '../../../backup/src/settings.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { shapingSettings } from '../../../mariadb-ha/src/backup/replay-settings.ts';
 
 /** Returns undefined for an application without backups. */
 export function backupSettings(app: App): BackupSettings | undefined {

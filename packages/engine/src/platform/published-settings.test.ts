@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../app/model.ts';
-import { appFromData } from '../app/parse.ts';
-import { declaredUser, serviceUser } from '../database/accounts.ts';
-import { POLICY_KEY } from '../database/settings/default-settings.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { declaredUser, serviceUser } from '../../../mariadb/src/accounts.ts';
+import { POLICY_KEY } from '../../../mariadb/src/settings/default-settings.ts';
 import { publishedSettings } from './published-settings.ts';
 
 function appWith(web: object, database: object = {}): App {

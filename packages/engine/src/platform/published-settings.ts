@@ -1,7 +1,7 @@
-import type { App } from '../app/model.ts';
-import { servicesWithAccount } from '../app/service-access.ts';
-import { settingsWithPolicy } from '../database/account-limits.ts';
-import type { DatabaseSettings } from '../database/settings/setting-notation.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { servicesWithAccount } from '../../../spec/src/service-access.ts';
+import { settingsWithPolicy } from '../../../mariadb/src/account-limits.ts';
+import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
 
 /** Returns what a platform publishes to the running database servers of an application. */
 export function publishedSettings(app: Pick<App, 'services' | 'database'>): DatabaseSettings {

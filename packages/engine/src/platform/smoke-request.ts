@@ -2,10 +2,10 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { finished } from 'node:stream/promises';
-import type { SmokeRequest } from '../app/model.ts';
-import { defined } from '../base/defined.ts';
-import { sendRequest } from '../base/http-request.ts';
-import { sleep } from '../base/sleep.ts';
+import type { SmokeRequest } from '../../../spec/src/model.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { sendRequest } from '../../../base/src/http-request.ts';
+import { sleep } from '../../../base/src/sleep.ts';
 
 export interface SmokeResult {
   readonly method: string;

@@ -3,9 +3,9 @@
  * idempotent, and either finishes quickly or continues in the background, where the next observation shows its
  * progress.
  */
-import { jobId } from '../app/jobs/job-id.ts';
-import type { HandoffStep } from '../routing/handoff/next-change.ts';
-import type { OwnerTable } from '../routing/owner-table.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import type { HandoffStep } from '../../../router/src/handoff/next-change.ts';
+import type { OwnerTable } from '../../../router/src/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
 import type { ReleaseStep } from '../release/state.ts';
 import { PROCESSES } from './components.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { InstanceCount, Service } from '../app/model.ts';
-import { seededRandom } from '../base/seeded-random.ts';
+import type { InstanceCount, Service } from '../../../spec/src/model.ts';
+import { seededRandom } from '../../../base/src/seeded-random.ts';
 import type { InstanceLoad, LoadSample } from './load.ts';
 import { STABILIZATION_WINDOW_MS, scaleByLoad, type AutoscalerState } from './autoscaler.ts';
 

@@ -1,4 +1,4 @@
-import type { Service } from '../app/model.ts';
+import type { Service } from '../../../spec/src/model.ts';
 
 /**
  * Returns a service's desired number of instances, within the file's bounds.

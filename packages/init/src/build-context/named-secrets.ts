@@ -2,10 +2,10 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import { UserError } from '../../base/errors.ts';
-import { orUndefined } from '../../base/or-undefined.ts';
-import { entriesOf, valueAt } from '../../base/raw-value.ts';
-import { loadProject } from '../init/compose/project/load-project.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { entriesOf, valueAt } from '../../../base/src/raw-value.ts';
+import { loadProject } from '../compose/project/load-project.ts';
 
 const PROJECT_FILE = /^((docker-)?compose\b.*|holdfast\b.*)\.ya?ml$/;
 

@@ -1,9 +1,9 @@
 /** Generates `holdfast.yaml` from a Compose project, with the list of what was not translated. Pure. */
 import { Document, isCollection, isPair, isScalar, visit } from 'yaml';
-import { entriesOf, isMap, valueAt } from '../../../base/raw-value.ts';
-import { PORTABLE_YAML } from '../../../base/yaml-output.ts';
-import { FileError, formatPath, type FileProblem } from '../../file-error.ts';
-import { parseApp } from '../../parse.ts';
+import { entriesOf, isMap, valueAt } from '../../../base/src/raw-value.ts';
+import { PORTABLE_YAML } from '../../../base/src/yaml-output.ts';
+import { FileError, formatPath, type FileProblem } from '../../../spec/src/file-error.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { initFile } from '../init-file.ts';
 import type { ComposeSecrets } from './compose-secrets.ts';

@@ -1,8 +1,8 @@
 /** Names the image of a service that Compose builds, and finds the command that runs it from the folder. Pure. */
-import { defined } from '../../../base/defined.ts';
-import { shellWord } from '../../../base/shell-command.ts';
-import { build as buildSchema } from '../../schema/service-schema.ts';
-import { unlessEmpty } from '../../to-service.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { shellWord } from '../../../base/src/shell-command.ts';
+import { build as buildSchema } from '../../../spec/src/schema/service-schema.ts';
+import { unlessEmpty } from '../../../spec/src/to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { hasFile, recognise } from '../recognise.ts';
 import type { ComposeService } from './project/compose-schema.ts';

@@ -1,8 +1,8 @@
 /** Decides how a service gets the code and the `.env` that Compose gave it from the project's folder. Pure. */
 import { posix } from 'node:path';
-import { defined } from '../../../base/defined.ts';
-import { keysOf } from '../../../base/raw-value.ts';
-import { unlessEmpty } from '../../to-service.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { keysOf } from '../../../base/src/raw-value.ts';
+import { unlessEmpty } from '../../../spec/src/to-service.ts';
 import { dockerfileOf } from './image-config.ts';
 import { hasNoDatabaseClient, isRuntime, numericUser } from './known-images.ts';
 import { boundFiles } from './mounted-files.ts';

@@ -1,7 +1,7 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
-import { defined } from '../../../base/defined.ts';
-import { settingNumber, namesLike } from '../../../database/settings/setting-notation.ts';
-import { unlessEmpty } from '../../to-service.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { settingNumber, namesLike } from '../../../mariadb/src/settings/setting-notation.ts';
+import { unlessEmpty } from '../../../spec/src/to-service.ts';
 import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
 import { translateLogins } from './translate-logins.ts';

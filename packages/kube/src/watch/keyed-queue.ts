@@ -3,8 +3,8 @@
  * key is never processed concurrently with itself, and a failure is retried with backoff. A key that is not queued, in
  * progress or failing uses no memory.
  */
-import { untilAborted } from '../../base/abortable.ts';
-import { restartDelay, type Backoff } from '../../base/backoff.ts';
+import { untilAborted } from '../../../base/src/abortable.ts';
+import { restartDelay, type Backoff } from '../../../base/src/backoff.ts';
 
 /** The clock that the queue uses, in ms. */
 export interface Timers {

@@ -1,9 +1,9 @@
 /** Reads and changes App resources. Every change uses optimistic concurrency and is retried on a conflict. */
-import { UserError } from '../../base/errors.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { isConflict, isNotFound } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { isConflict, isNotFound } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
 import { mergePatchOf } from './merge-patch.ts';
 
 export interface AppRef {

@@ -3,23 +3,23 @@
  * its annotations. While the API server is unreachable, the last known status is returned.
  */
 import { randomUUID } from 'node:crypto';
-import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { ApplicationControl, AppStatus } from '../../controller/control.ts';
-import { KubeUnreachable } from '../../kube/kube-error.ts';
-import { ANNOTATIONS } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { ApplicationControl, AppStatus } from '../../../engine/src/controller/control.ts';
+import { KubeUnreachable } from '../../../kube/src/kube-error.ts';
+import { ANNOTATIONS } from '../platform/objects/names.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
+import { appCondition } from '../platform/observe/readiness.ts';
 import {
   maintenanceAnnotations,
   restartAnnotations,
   scaleAnnotations,
   rolloutAnnotations,
-} from '../../platform/kubernetes/state/overrides.ts';
-import type { NotifyTest } from '../../platform/status.ts';
-import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
+} from '../platform/state/overrides.ts';
+import type { NotifyTest } from '../../../engine/src/platform/status.ts';
+import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import {
   podUidOf,
@@ -31,7 +31,7 @@ import {
 import type { ClusterApp } from './connection.ts';
 import { explainUser } from './explain-user.ts';
 import { retryMigrations } from './retry-migrations.ts';
-import type { RolloutRequests } from '../../scaling/rollout-request.ts';
+import type { RolloutRequests } from '../../../engine/src/scaling/rollout-request.ts';
 
 /** The polling interval for an App, in ms. */
 export const PACE = 400;

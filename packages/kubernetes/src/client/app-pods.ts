@@ -1,9 +1,9 @@
 /** Finds the pods and other objects of an application by their labels. */
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { Selector } from '../../kube/list.ts';
-import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { Selector } from '../../../kube/src/list.ts';
+import { APP_LABEL } from '../platform/objects/names.ts';
+import { isConditionTrue, type Pod } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
 
 /** Without components, it selects all of them. */

@@ -1,11 +1,11 @@
 /** Converts the status of an App resource to the status that a machine would report. Pure. */
-import { defined } from '../../base/defined.ts';
-import { shortDigest } from '../../base/digest.ts';
-import { allUnquoted } from '../../base/quoted-text.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { appCondition, readinessOf, type Readiness } from '../../platform/kubernetes/observe/readiness.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../../platform/status.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { shortDigest } from '../../../base/src/digest.ts';
+import { allUnquoted } from '../../../base/src/quoted-text.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
+import { appCondition, readinessOf, type Readiness } from '../platform/observe/readiness.ts';
+import type { InstanceStatus, ServiceStatus, Status } from '../../../engine/src/platform/status.ts';
 
 /** Overrides that this client has written and that the controller may not have seen yet. */
 export interface PendingOverrides {

@@ -1,14 +1,14 @@
 /** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
-import { defined } from '../../base/defined.ts';
-import { UserError } from '../../base/errors.ts';
-import { version } from '../../base/own-build.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { isForbidden, isNotFound } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
-import { CONTROLLERS } from '../../platform/kubernetes/objects/names.ts';
-import { clusterMismatch, UNREPORTED, type ClusterVersions } from '../../platform/version-mismatch.ts';
-import type { Target } from '../app-client.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { version } from '../../../base/src/own-build.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { isForbidden, isNotFound } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../kube/src/kube-object.ts';
+import { CONTROLLERS } from '../platform/objects/names.ts';
+import { clusterMismatch, UNREPORTED, type ClusterVersions } from '../../../engine/src/platform/version-mismatch.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import type { AppRef } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 

@@ -1,14 +1,14 @@
 /** Connects to the cluster that a target names, and finds its App. */
-import { loadApp, readTexts } from '../../app/load.ts';
-import { locateApp } from '../../app/locate.ts';
-import { readYaml } from '../../app/yaml-text.ts';
-import { UserError } from '../../base/errors.ts';
-import { version } from '../../base/own-build.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import { inClusterConnection } from '../../kube/config/connection.ts';
-import { KubeClient } from '../../kube/kube-client.ts';
-import { kubeconfigConnection, kubeconfigContext } from '../../kube/config/kubeconfig.ts';
-import type { Target } from '../app-client.ts';
+import { loadApp, readTexts } from '../../../spec/src/load.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { readYaml } from '../../../spec/src/yaml-text.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { version } from '../../../base/src/own-build.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { inClusterConnection } from '../../../kube/src/config/connection.ts';
+import { KubeClient } from '../../../kube/src/kube-client.ts';
+import { kubeconfigConnection, kubeconfigContext } from '../../../kube/src/config/kubeconfig.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { appNames, type AppRef } from './app-access.ts';
 import { MANAGER } from './deploy/field-managers.ts';
 

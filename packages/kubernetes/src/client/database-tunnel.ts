@@ -3,13 +3,13 @@
  * would reveal every password. That reaches only the pod's loopback interface, where no proxy listens, so each connection picks its server.
  */
 import { PassThrough } from 'node:stream';
-import { OperationError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import type { MemberStatus } from '../../platform/status.ts';
-import type { Target, UrlRequest } from '../app-client.ts';
-import type { Relay } from '../local-port.ts';
-import { targetFlags } from '../problems.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { namesOf, PORTS } from '../platform/objects/names.ts';
+import type { MemberStatus } from '../../../engine/src/platform/status.ts';
+import type { Target, UrlRequest } from '../../../client/src/app-client.ts';
+import type { Relay } from '../../../client/src/local-port.ts';
+import { targetFlags } from '../../../client/src/problems.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { statusOfApp } from './app-status.ts';

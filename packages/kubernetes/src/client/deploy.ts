@@ -1,39 +1,39 @@
 /** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
 import { isDeepStrictEqual } from 'node:util';
-import { isBucket } from '../backup/store/location.ts';
-import { appFromData } from '../app/parse.ts';
-import { notesForCluster } from '../app/platform-keys.ts';
-import type { Environment } from '../base/environment.ts';
-import { UserError } from '../base/errors.ts';
-import { version } from '../base/own-build.ts';
-import { valueAt } from '../base/raw-value.ts';
-import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
-import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
-import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
-import type { Target } from './app-client.ts';
-import type { AppRef } from './kubernetes/app-access.ts';
-import { refuseTooOld, warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
-import { connectCluster, type Cluster } from './kubernetes/connection.ts';
-import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
-import { asExistingCopy, asNewCopy } from './kubernetes/deploy/as-copy.ts';
-import { asDeployed, deployedSpec } from './kubernetes/deploy/as-deployed.ts';
-import { builtServices, withDeployedAdditions, withoutBuilds } from './kubernetes/deploy/built-images.ts';
-import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
-import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
-import { createNamespace } from './kubernetes/deploy/create-namespace.ts';
-import { differences, mayShowOfSpec, type Difference } from './kubernetes/deploy/differences.ts';
-import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
-import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-changes.ts';
-import type { Preparation } from './kubernetes/deploy/preparation.ts';
-import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
-import { warnOfBalancer } from './kubernetes/doctor/balancer-check.ts';
-import { requireVolumes } from './kubernetes/doctor/volume-checks.ts';
-import { checkSecrets } from './kubernetes/deploy/check-secrets.ts';
+import { isBucket } from '../../../backup/src/store/location.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { notesForCluster } from '../../../spec/src/platform-keys.ts';
+import type { Environment } from '../../../base/src/environment.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { version } from '../../../base/src/own-build.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import type { Manifest } from '../platform/objects/manifest.ts';
+import type { Images } from '../platform/objects/container-settings.ts';
+import { renderedObjects } from '../platform/objects/rendered-objects.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import type { AppRef } from './app-access.ts';
+import { refuseTooOld, warnOfOtherVersions } from './cluster-versions.ts';
+import { connectCluster, type Cluster } from './connection.ts';
+import { applyApp, tryApply } from './deploy/apply-app.ts';
+import { asExistingCopy, asNewCopy } from './deploy/as-copy.ts';
+import { asDeployed, deployedSpec } from './deploy/as-deployed.ts';
+import { builtServices, withDeployedAdditions, withoutBuilds } from './deploy/built-images.ts';
+import { appManifest, bundleOf } from './deploy/bundle.ts';
+import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './deploy/cluster-file.ts';
+import { createNamespace } from './deploy/create-namespace.ts';
+import { differences, mayShowOfSpec, type Difference } from './deploy/differences.ts';
+import { migrationsForImage } from './deploy/migration-files.ts';
+import { objectChanges, type ObjectChange } from './deploy/object-changes.ts';
+import type { Preparation } from './deploy/preparation.ts';
+import { removeOldFiles, tieToApp, uploadFiles } from './deploy/upload-files.ts';
+import { warnOfBalancer } from './doctor/balancer-check.ts';
+import { requireVolumes } from './doctor/volume-checks.ts';
+import { checkSecrets } from './deploy/check-secrets.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
-import { initialDataHold } from './kubernetes/deploy/new-database.ts';
-import { AWAITS_INITIAL_DATA } from '../database/migration-hold.ts';
-import { initialDataAdvice } from './initial-data-advice.ts';
-import { targetFlags } from './problems.ts';
+import { initialDataHold } from './deploy/new-database.ts';
+import { AWAITS_INITIAL_DATA } from '../../../mariadb/src/migration-hold.ts';
+import { initialDataAdvice } from '../../../client/src/initial-data-advice.ts';
+import { targetFlags } from '../../../client/src/problems.ts';
 
 export interface DeployRequest {
   readonly createNamespace?: boolean;
@@ -89,7 +89,7 @@ async function planDeploy(target: Target, request: DeployRequest): Promise<Deplo
     registry === undefined && !needsImages
       ? undefined
       : await (
-          await import('./kubernetes/deploy/preparation.ts')
+          await import('./deploy/preparation.ts')
         ).planPreparation({ target, cluster, file, migrations, ...consentIn(request) }, registry);
   if (preparation !== undefined) return { cluster, file, preparation };
   if (restore !== undefined)
@@ -167,7 +167,7 @@ export async function previewDeploy(target: Target, request: DeployRequest): Pro
 async function preparedFile(plan: DeployPlan, target: Target): Promise<ClusterFile> {
   if (plan.preparation === undefined) return plan.file;
   target.notify([`Plan for ${plan.cluster.client.server}:`, ...describePlan(plan)].join('\n  '));
-  return (await import('./kubernetes/deploy/preparation.ts')).prepare(plan.preparation, target);
+  return (await import('./deploy/preparation.ts')).prepare(plan.preparation, target);
 }
 
 /**

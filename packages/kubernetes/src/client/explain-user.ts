@@ -1,5 +1,5 @@
 /** Answers `explain` on a cluster, from the published owner table and the routers' sticky sessions. */
-import type { App } from '../../app/model.ts';
+import type { App } from '../../../spec/src/model.ts';
 import {
   explainKey,
   remainingDrainTime,
@@ -9,19 +9,19 @@ import {
   type Explanation,
   type ExplainedInstance,
   type ExplainRequest,
-} from '../../routing/explain.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../routing/router/published-structure.ts';
-import { instanceState, pinState } from '../../routing/router/router-state.ts';
-import { parseHistoryText } from '../../routing/table-history.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { isForbidden, parseObject } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { forwardedFetch } from '../../kube/pod-http.ts';
-import { slotOf } from '../../protocol/slot.ts';
-import { findRequest, isFound } from '../../protocol/find-session.ts';
-import { ownerOfSlot } from '../../routing/owner-table.ts';
-import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import type { ConfigMap, Secret } from '../../platform/kubernetes/observe/kinds.ts';
+} from '../../../router/src/explain.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../router/src/router/published-structure.ts';
+import { instanceState, pinState } from '../../../router/src/router/router-state.ts';
+import { parseHistoryText } from '../../../router/src/table-history.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { isForbidden, parseObject } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { forwardedFetch } from '../../../kube/src/pod-http.ts';
+import { slotOf } from '../../../sessions/src/protocol/slot.ts';
+import { findRequest, isFound } from '../../../sessions/src/protocol/find-session.ts';
+import { ownerOfSlot } from '../../../router/src/owner-table.ts';
+import { namesOf, PORTS } from '../platform/objects/names.ts';
+import type { ConfigMap, Secret } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
 import { reachRouters } from './router-requests.ts';
 

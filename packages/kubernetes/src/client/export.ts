@@ -1,23 +1,23 @@
 /** Exports a `holdfast.yaml` as a Helm chart that needs no further values. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { appFromData } from '../app/parse.ts';
-import { notesForCluster } from '../app/platform-keys.ts';
-import { defined } from '../base/defined.ts';
-import { errorCode, OperationError, UserError } from '../base/errors.ts';
-import { isMissing, readIfThere } from '../base/files.ts';
-import { PACKAGE_FOLDER } from '../base/own-program.ts';
-import type { Target } from './app-client.ts';
-import { connectCluster } from './kubernetes/connection.ts';
-import { pullSecretName, withDeployedAdditions } from './kubernetes/deploy/built-images.ts';
-import { bundleOf } from './kubernetes/deploy/bundle.ts';
-import { loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
-import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
-import { EXPORT_HEADER, exportedChart, type ChartFiles } from './kubernetes/export/chart-text.ts';
-import { readDeployed, type Deployed } from './kubernetes/export/deployed-images.ts';
-import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
-import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
-import { initialDataAdvice } from './initial-data-advice.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { notesForCluster } from '../../../spec/src/platform-keys.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
+import { isMissing, readIfThere } from '../../../base/src/files.ts';
+import { PACKAGE_FOLDER } from '../../../base/src/own-program.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { connectCluster } from './connection.ts';
+import { pullSecretName, withDeployedAdditions } from './deploy/built-images.ts';
+import { bundleOf } from './deploy/bundle.ts';
+import { loadClusterFile, type ClusterFile } from './deploy/cluster-file.ts';
+import { migrationsForImage } from './deploy/migration-files.ts';
+import { EXPORT_HEADER, exportedChart, type ChartFiles } from './export/chart-text.ts';
+import { readDeployed, type Deployed } from './export/deployed-images.ts';
+import { pinImages, withBuiltMigrations } from './export/pin-images.ts';
+import { readMountedFiles, refuseSecrets } from './export/secret-content.ts';
+import { initialDataAdvice } from '../../../client/src/initial-data-advice.ts';
 
 const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 

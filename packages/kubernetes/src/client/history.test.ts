@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { apiError } from '../../kube/kube-error.ts';
-import type { ResourceType } from '../../kube/kube-object.ts';
-import type { History } from '../../platform/history.ts';
-import type { ServiceStatus } from '../../platform/status.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { apiError } from '../../../kube/src/kube-error.ts';
+import type { ResourceType } from '../../../kube/src/kube-object.ts';
+import type { History } from '../../../engine/src/platform/history.ts';
+import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
 import { clusterHistory } from './history.ts';
 
 const ROUTER = {

@@ -3,20 +3,20 @@
  * from its Events. The controller is not involved.
  */
 import * as z from 'zod';
-import { messageOf } from '../../base/errors.ts';
-import { isForbidden } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { History, RestoreEvent } from '../../platform/history.ts';
-import { mergeTraffic } from '../../platform/history/merge-traffic.ts';
-import { handoffSessions } from '../../platform/history/status-changes.ts';
-import type { Traffic } from '../../platform/history/traffic-recorder.ts';
-import { writeEvent } from '../../platform/kubernetes/status/events.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { isForbidden } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { History, RestoreEvent } from '../../../engine/src/platform/history.ts';
+import { mergeTraffic } from '../../../engine/src/platform/history/merge-traffic.ts';
+import { handoffSessions } from '../../../engine/src/platform/history/status-changes.ts';
+import type { Traffic } from '../../../engine/src/platform/history/traffic-recorder.ts';
+import { writeEvent } from '../platform/status/events.ts';
 import {
   restoreEvent,
   timelineOf,
   type StoredEvent,
-} from '../../platform/kubernetes/status/timeline-events.ts';
-import type { ServiceStatus } from '../../platform/status.ts';
+} from '../platform/status/timeline-events.ts';
+import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { reachRouters, type ReachableRouter } from './router-requests.ts';

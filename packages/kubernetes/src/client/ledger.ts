@@ -1,16 +1,16 @@
 /** Reaches the ledger of an application on a cluster, through a forwarded port or else the API server's service proxy. */
-import { UserError } from '../../base/errors.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { parseObject } from '../../kube/kube-error.ts';
-import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../../kube/kube-object.ts';
-import { forwardedFetch } from '../../kube/pod-http.ts';
-import { Ledger } from '../../ledger/client/ledger.ts';
-import { eraseToken } from '../../ledger/erase-token.ts';
-import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
-import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
-import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
-import type { LedgerAccess } from '../app-client.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { parseObject } from '../../../kube/src/kube-error.ts';
+import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../../../kube/src/kube-object.ts';
+import { forwardedFetch } from '../../../kube/src/pod-http.ts';
+import { Ledger } from '../../../ledger/src/client/ledger.ts';
+import { eraseToken } from '../../../ledger/src/erase-token.ts';
+import { TOKEN_HEADER } from '../../../ledger/src/service/forward.ts';
+import { clusterCheckpoints } from '../platform/ledger-checkpoints.ts';
+import { namesOf, PORTS } from '../platform/objects/names.ts';
+import type { Secret } from '../platform/observe/kinds.ts';
+import type { LedgerAccess } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';

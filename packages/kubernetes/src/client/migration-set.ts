@@ -1,16 +1,16 @@
 /** Reads the migration files that an App's Job would apply. */
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
-import { OperationError } from '../../base/errors.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { MigrationSet } from '../../migration/files/migration-set.ts';
-import { parseMigrations, type SourceFile } from '../../migration/files/source.ts';
-import { migrationSource } from '../../platform/kubernetes/objects/application-objects.ts';
-import type { AppObject, ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
-import type { Target } from '../app-client.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { MigrationSet } from '../../../migrator/src/files/migration-set.ts';
+import { parseMigrations, type SourceFile } from '../../../migrator/src/files/source.ts';
+import { migrationSource } from '../platform/objects/application-objects.ts';
+import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { backupPod } from './backup.ts';
 import type { ClusterApp } from './connection.ts';

@@ -2,21 +2,21 @@
  * The Job for `holdfast run` and `holdfast volume`. Its container only waits, and the command is started in it by exec, which misses no early output
  * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
-import { RUN_ID } from '../../backup/options.ts';
-import type { App, Service } from '../../app/model.ts';
+import { RUN_ID } from '../../../backup/src/options.ts';
+import type { App, Service } from '../../../spec/src/model.ts';
 import {
   HOLDFAST_USER,
   OWN_SECURITY,
   ownResources,
-} from '../../platform/kubernetes/objects/container-settings.ts';
-import { migrationFiles } from '../../platform/kubernetes/objects/injected-containers.ts';
-import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf, selectorOf } from '../../platform/kubernetes/objects/names.ts';
-import { jobSpec, type PodOptions } from '../../platform/kubernetes/objects/pod.ts';
-import { escaped } from '../../platform/kubernetes/objects/service-environment.ts';
-import { besidePods, commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
-import type { SidecarImage } from '../../platform/kubernetes/objects/sidecar.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+} from '../platform/objects/container-settings.ts';
+import { migrationFiles } from '../platform/objects/injected-containers.ts';
+import { manifest, ownerOf, type Manifest } from '../platform/objects/manifest.ts';
+import { labelsOf, selectorOf } from '../platform/objects/names.ts';
+import { jobSpec, type PodOptions } from '../platform/objects/pod.ts';
+import { escaped } from '../platform/objects/service-environment.ts';
+import { besidePods, commandPod } from '../platform/objects/service-pod.ts';
+import type { SidecarImage } from '../platform/objects/sidecar.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
 
 export const CONTAINER = 'run';
 

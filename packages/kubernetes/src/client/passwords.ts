@@ -1,10 +1,10 @@
 /** Rotates the database passwords of an application on a cluster, which are stored in Secrets. */
-import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
-import { UserError } from '../../base/errors.ts';
-import { migratorUser } from '../../database/accounts.ts';
-import { accountsDigest, type AccountFiles } from '../../database/agent/account-files.ts';
-import { agentStateSchema } from '../../database/agent/agent-state.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { migratorUser } from '../../../mariadb/src/accounts.ts';
+import { accountsDigest, type AccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
+import { agentStateSchema } from '../../../mariadb-ha/src/agent/agent-state.ts';
 import {
   revokeOldValues,
   keepsCertificate,
@@ -12,14 +12,14 @@ import {
   activateNextValues,
   replaceValue,
   type FileChanges,
-} from '../../database/agent/rotation.ts';
-import { parseConnectionUrl } from '../../database/connection-url.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { fetchFromPod } from '../../kube/pod-http.ts';
-import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { MIGRATOR_KEY } from '../../platform/kubernetes/objects/service-environment.ts';
-import type { Deployment, Secret } from '../../platform/kubernetes/observe/kinds.ts';
-import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
+} from '../../../mariadb-ha/src/agent/rotation.ts';
+import { parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { fetchFromPod } from '../../../kube/src/pod-http.ts';
+import { databaseServers, namesOf, PORTS } from '../platform/objects/names.ts';
+import { MIGRATOR_KEY } from '../platform/objects/service-environment.ts';
+import type { Deployment, Secret } from '../platform/observe/kinds.ts';
+import { untilApplied, type PasswordRotation } from '../../../client/src/database/password-rotation.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 

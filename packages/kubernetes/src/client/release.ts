@@ -1,19 +1,19 @@
 /** Changes the version of an application on a cluster without its file. */
-import { UserError } from '../base/errors.ts';
-import { RESOURCE_TYPES } from '../kube/kube-object.ts';
-import { historyOf } from '../platform/kubernetes/state/config-map-state-store.ts';
-import { namesOf, ANNOTATIONS } from '../platform/kubernetes/objects/names.ts';
-import type { AppObject, ConfigMap } from '../platform/kubernetes/observe/kinds.ts';
-import type { Target } from './app-client.ts';
-import { onPlatform } from './connect.ts';
-import { changeApp } from './kubernetes/app-access.ts';
-import { findClusterApp, type ClusterApp } from './kubernetes/connection.ts';
-import { differences, mayShowOfSpec } from './kubernetes/deploy/differences.ts';
-import { releaseBefore, rollbackBlocker, withImages } from './kubernetes/deploy/releases.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { historyOf } from '../platform/state/config-map-state-store.ts';
+import { namesOf, ANNOTATIONS } from '../platform/objects/names.ts';
+import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { onPlatform } from '../../../client/src/connect.ts';
+import { changeApp } from './app-access.ts';
+import { findClusterApp, type ClusterApp } from './connection.ts';
+import { differences, mayShowOfSpec } from './deploy/differences.ts';
+import { releaseBefore, rollbackBlocker, withImages } from './deploy/releases.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
-import { appFromData } from '../app/parse.ts';
-import { commandSetOf, migrationCommand } from '../platform/kubernetes/objects/command-job.ts';
-import { digest } from '../platform/kubernetes/objects/manifest.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import { commandSetOf, migrationCommand } from '../platform/objects/command-job.ts';
+import { digest } from '../platform/objects/manifest.ts';
 
 /** @param images the new images by service, or for `migrations` */
 export async function releaseImages(

@@ -1,11 +1,11 @@
 /** Jobs of migrations whose pods can't start, on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BROKEN } from '../../../test/simulation/simulated-kubernetes.ts';
-import { APP, releaseOf, Simulation, type Release } from '../../../test/simulation/simulation.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import type { ObjectRef, ResourceType } from '../../kube/kube-object.ts';
-import { ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
+import { BROKEN } from '../../test/simulation/simulated-kubernetes.ts';
+import { APP, releaseOf, Simulation, type Release } from '../../test/simulation/simulation.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import type { ObjectRef, ResourceType } from '../../../kube/src/kube-object.ts';
+import { ownerOf, type Manifest } from '../platform/objects/manifest.ts';
 import { retryMigrations } from './retry-migrations.ts';
 
 const RELEASES = [1, 2, 3].map((n): Release => ({ number: n, kind: 'good', files: n, more: false }));

@@ -1,11 +1,11 @@
 /** Retries migrations by deleting their Job. The controller creates a new Job if they are still due. */
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { isConditionTrue, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { isConditionTrue, type Job, type Pod } from '../platform/observe/kinds.ts';
+import { startProblem } from '../platform/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
-import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
+import { readRefusal } from '../platform/read-refusal.ts';
 
 /**
  * Deletes only the Jobs that have failed or cannot start. This never skips a contract: the controller has recorded that

@@ -1,10 +1,10 @@
 /** A change to an App that the controller has yet to roll out. */
-import type { AppStatus } from '../controller/control.ts';
-import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
-import { ClusterControl } from './kubernetes/app-control.ts';
-import { releaseOf } from './kubernetes/app-status.ts';
-import type { ClusterApp } from './kubernetes/connection.ts';
-import { readHealthOutput } from './kubernetes/health-output.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
+import { ClusterControl } from './app-control.ts';
+import { releaseOf } from './app-status.ts';
+import type { ClusterApp } from './connection.ts';
+import { readHealthOutput } from './health-output.ts';
 
 export interface Rollout {
   readonly name: string;

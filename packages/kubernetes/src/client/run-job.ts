@@ -1,16 +1,16 @@
 /** Runs a job on a cluster, and follows it to its end. */
 import { randomBytes } from 'node:crypto';
-import { jobId } from '../../app/jobs/job-id.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import { requireRunnable } from '../../controller/jobs.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { JobResult } from '../../platform/job-status.ts';
-import { cronJobName, requestedJob, type CronJob } from '../../platform/kubernetes/jobs/cron-jobs.ts';
-import { JOB_LABEL, resultOf, runOf } from '../../platform/kubernetes/jobs/observe-jobs.ts';
-import type { Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import type { LogLine, Target } from '../app-client.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { requireRunnable } from '../../../engine/src/controller/jobs.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { JobResult } from '../../../engine/src/platform/job-status.ts';
+import { cronJobName, requestedJob, type CronJob } from '../platform/jobs/cron-jobs.ts';
+import { JOB_LABEL, resultOf, runOf } from '../platform/jobs/observe-jobs.ts';
+import type { Job, Pod } from '../platform/observe/kinds.ts';
+import type { LogLine, Target } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { statusOfApp } from './app-status.ts';
@@ -18,7 +18,7 @@ import type { ClusterApp } from './connection.ts';
 import { hasController } from './doctor/cluster-checks.ts';
 import { ContainerTail } from './logs/container-tail.ts';
 import { logSources } from './logs/log-source.ts';
-import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
+import { readRefusal } from '../platform/read-refusal.ts';
 
 export async function runClusterJob(
   app: ClusterApp,

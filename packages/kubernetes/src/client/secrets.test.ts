@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { KubeApiError } from '../../kube/kube-error.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { KubeApiError } from '../../../kube/src/kube-error.ts';
 import { clusterSecrets } from './secrets.ts';
 
 test('a new secret is said to replace instances only where an App may exist', async () => {

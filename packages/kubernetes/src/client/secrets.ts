@@ -1,13 +1,13 @@
 /** The Secrets in an application's namespace. */
-import { UserError } from '../../base/errors.ts';
-import { KubeApiError, isNotFound } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES, versionOf } from '../../kube/kube-object.ts';
-import { manifest } from '../../platform/kubernetes/objects/manifest.ts';
-import { APP_LABEL, SECRET_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { KubeApiError, isNotFound } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, versionOf } from '../../../kube/src/kube-object.ts';
+import { manifest } from '../platform/objects/manifest.ts';
+import { APP_LABEL, SECRET_LABEL } from '../platform/objects/names.ts';
+import type { Secret } from '../platform/observe/kinds.ts';
 import type { Cluster } from './connection.ts';
 import { createNamespace } from './deploy/create-namespace.ts';
-import type { SecretStore } from '../secrets/secrets.ts';
+import type { SecretStore } from '../../../client/src/secrets/secrets.ts';
 
 export function clusterSecrets(cluster: Cluster): SecretStore {
   const { client, namespace } = cluster;

@@ -1,13 +1,13 @@
 /** Stops an application on a cluster by deleting its App, which keeps its volumes and passwords. */
-import { locateApp } from '../../app/locate.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { counted } from '../../base/format.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { isConflict } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../kube/kube-object.ts';
-import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import type { Target } from '../app-client.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { counted } from '../../../base/src/format.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { isConflict } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/src/kube-object.ts';
+import { namesOf } from '../platform/objects/names.ts';
+import type { AppObject } from '../platform/observe/kinds.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { requireAppType } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { appSelector, listPods } from './app-pods.ts';

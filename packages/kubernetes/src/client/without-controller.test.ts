@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY } from '../../../test/support/statuses.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import { BARE_STATUS, readyInstance } from '../../../test/support/sample-observations.ts';
+import { HEALTHY } from '../../../engine/test/statuses.ts';
+import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import type { Pod } from '../platform/observe/kinds.ts';
+import { BARE_STATUS, readyInstance } from '../../../engine/test/sample-observations.ts';
 import { withoutController } from './without-controller.ts';
 
 const instances = ['a', 'b', 'c'].map((id) => readyInstance(id));

@@ -1,10 +1,10 @@
 /** Stores a ledger's checkpoints in its ConfigMap, with one key for each log. */
-import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
-import { MAX_LOGS_ON_KUBERNETES } from '../../ledger/limits.ts';
-import { inClusterConnection, type Environment } from '../../kube/config/connection.ts';
-import { KubeClient } from '../../kube/kube-client.ts';
-import { isConflict } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { CheckpointChange, CheckpointStore } from '../../../ledger/src/checkpoint-store.ts';
+import { MAX_LOGS_ON_KUBERNETES } from '../../../ledger/src/limits.ts';
+import { inClusterConnection, type Environment } from '../../../kube/src/config/connection.ts';
+import { KubeClient } from '../../../kube/src/kube-client.ts';
+import { isConflict } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { ConfigMap } from './observe/kinds.ts';
 

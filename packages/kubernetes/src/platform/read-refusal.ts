@@ -1,7 +1,7 @@
 /** Asks why a Job has no pod. */
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { unlessForbidden } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { unlessForbidden } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
 import type { Job, Pod } from './observe/kinds.ts';
 import { FAILED_CREATE, withRefusal, type RefusalEvent } from './observe/pod-refusal.ts';
 

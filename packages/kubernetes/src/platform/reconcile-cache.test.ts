@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { FULL, prepared, surroundings } from '../../../test/simulation/rendered.ts';
+import { FULL, prepared, surroundings } from '../../test/simulation/rendered.ts';
 import type { RenderContext } from './objects/application-objects.ts';
 import type { Secret } from './observe/kinds.ts';
 import { ReconcileCache } from './reconcile-cache.ts';

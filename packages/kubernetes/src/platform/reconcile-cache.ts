@@ -3,12 +3,12 @@
  * nearly the same objects. Each result is keyed by all its inputs, so the cache never affects a decision.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
-import type { KubeObject } from '../../kube/kube-object.ts';
-import type { OwnerTable } from '../../routing/owner-table.ts';
-import { decodeStoredText } from '../../routing/router/published-structure.ts';
-import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import type { KubeObject } from '../../../kube/src/kube-object.ts';
+import type { OwnerTable } from '../../../router/src/owner-table.ts';
+import { decodeStoredText } from '../../../router/src/router/published-structure.ts';
+import { parseHistoryText, type TableChange } from '../../../router/src/table-history.ts';
 import {
   foundationLayer,
   revisionHashes,

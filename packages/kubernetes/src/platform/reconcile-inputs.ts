@@ -1,13 +1,13 @@
 /** Assembles the platform and the state store for one reconciliation of one App. */
-import { defined } from '../../base/defined.ts';
-import { UserError } from '../../base/errors.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { UserError } from '../../../base/src/errors.ts';
 import { claimOwnerSteps } from './volumes/volume-claims.ts';
 import { agentSteps } from './volumes/plan-agents.ts';
 import { applyUpkeep, type ClusterUpkeepStep } from './upkeep.ts';
-import type { App } from '../../app/model.ts';
-import { tlsSecrets } from '../../app/tls-secrets.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { tlsSecrets } from '../../../spec/src/tls-secrets.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
 import { backupNoteSteps } from './backup/backup-notes.ts';
 import { ClusterPlatform, asStep } from './cluster-platform.ts';
 import type { ClusterSessions } from './handoff/cluster-sessions.ts';
@@ -26,7 +26,7 @@ import { clusterWarnings } from './nodes/cluster-warnings.ts';
 import { NO_VERDICTS, type NodeVerdicts } from './nodes/node-verdicts.ts';
 import type { NodeWatch } from './nodes/node-watch.ts';
 import { ownerOf } from './objects/manifest.ts';
-import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import type { LoadSampler } from '../../../engine/src/scaling/load-sampler.ts';
 import { databaseServers, namesOf, ANNOTATIONS } from './objects/names.ts';
 import { issuedSecret } from './objects/router-ingress.ts';
 import { userObjectsOf, type UserObjectRef } from './objects/user-objects.ts';
@@ -37,7 +37,7 @@ import type { ReconcileCache } from './reconcile-cache.ts';
 import { jobReplacements, podRetries, refusedWorkloads } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
-import type { Upkeep } from '../step.ts';
+import type { Upkeep } from '../../../engine/src/platform/step.ts';
 import { initialDataSteps } from './database/initial-data-hold.ts';
 
 export interface ReconcileInputs {

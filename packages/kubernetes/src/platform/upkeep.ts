@@ -1,8 +1,8 @@
 /** The steps that come before the phases of a plan, and the writes that carry them out. */
-import type { KubeClient, RemoveOptions } from '../../kube/kube-client.ts';
-import { KubeApiError } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES, type ObjectRef } from '../../kube/kube-object.ts';
-import type { UpkeepStep } from '../step.ts';
+import type { KubeClient, RemoveOptions } from '../../../kube/src/kube-client.ts';
+import { KubeApiError } from '../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, type ObjectRef } from '../../../kube/src/kube-object.ts';
+import type { UpkeepStep } from '../../../engine/src/platform/step.ts';
 import type { Manifest } from './objects/manifest.ts';
 import { RESPONSES_KEY, type VolumeResponses } from './volumes/agent-protocol.ts';
 

@@ -4,19 +4,19 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { conditionsOf } from '../../src/controller/conditions.ts';
-import type { ReconcileResult } from '../../src/controller/reconcile.ts';
-import type { KubeClient } from '../../src/kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { reportStatus } from '../../src/platform/kubernetes/status/report-status.ts';
-import type { Status } from '../../src/platform/status.ts';
-import { cachedProgram } from '../cluster/programs.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { conditionsOf } from '../../../engine/src/controller/conditions.ts';
+import type { ReconcileResult } from '../../../engine/src/controller/reconcile.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { AppObject } from '../../src/platform/observe/kinds.ts';
+import { reportStatus } from '../../src/platform/status/report-status.ts';
+import type { Status } from '../../../engine/src/platform/status.ts';
+import { cachedProgram } from '../../../../test/cluster/programs.ts';
 
 const { apiVersion, kind } = RESOURCE_TYPES.App;
 const patch: unknown = parse(
-  readFileSync(new URL('../../charts/holdfast/argocd-health.yaml', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../../charts/holdfast/argocd-health.yaml', import.meta.url), 'utf8'),
 );
 const SCRIPT = String(
   valueAt(patch, 'data', `resource.customizations.health.${apiVersion.split('/')[0]}_${kind}`),

@@ -9,7 +9,7 @@ export interface ChartValues {
   readonly values: Readonly<Record<string, unknown>>;
 }
 
-const root = new URL('../../', import.meta.url);
+const root = new URL('../../../../', import.meta.url);
 
 export function ciValues(): ChartValues[] {
   const files = ['holdfast', 'app'].flatMap((chart) =>

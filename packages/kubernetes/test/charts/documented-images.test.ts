@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { repository } from '../cluster/run-script.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { repository } from '../../../../test/cluster/run-script.ts';
 
 const read = (path: string): Promise<string> => readFile(join(repository, path), 'utf8');
 // The package's folder has the layout of the repository, and its Containerfile has the same stages.

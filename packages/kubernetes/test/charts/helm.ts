@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAllDocuments } from 'yaml';
-import { isMap, valueAt } from '../../src/base/raw-value.ts';
-import { cacheFolder } from '../cluster/run-script.ts';
-import { inSoak } from '../support/soak.ts';
+import { isMap, valueAt } from '../../../base/src/raw-value.ts';
+import { cacheFolder } from '../../../../test/cluster/run-script.ts';
+import { inSoak } from '../../../testing/src/soak.ts';
 
 const ALL = ['helm3', 'helm4'] as const;
 /** The Helm versions that the tests use. */
@@ -14,7 +14,7 @@ export const HELMS: readonly HelmVersion[] = inSoak<readonly HelmVersion[]>(ALL,
 
 export type HelmVersion = (typeof ALL)[number];
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('../../../..', import.meta.url));
 
 /** The Kubernetes version for rendering without a cluster. */
 const KUBERNETES = '1.34.0';

@@ -1,8 +1,8 @@
 /** Checks the monitoring objects of the controller's chart, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { alerts } from '../metrics/prometheus.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { alerts } from '../prometheus.ts';
 import { HELMS, refusal, template } from './helm.ts';
 
 const ON = { enabled: true };

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import { version } from '../../src/base/own-build.ts';
-import { repository } from '../cluster/run-script.ts';
-import { cachedProgram } from '../cluster/programs.ts';
+import { version } from '../../../base/src/own-build.ts';
+import { repository } from '../../../../test/cluster/run-script.ts';
+import { cachedProgram } from '../../../../test/cluster/programs.ts';
 import { helm, program } from './helm.ts';
 
 interface Job {

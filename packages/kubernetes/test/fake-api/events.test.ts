@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { writeEvent } from '../../src/platform/kubernetes/status/events.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { fakeApi, json } from './fake-api.ts';
+import { writeEvent } from '../../src/platform/status/events.ts';
+import type { AppObject } from '../../src/platform/observe/kinds.ts';
+import { fakeApi, json } from '../../../kube/test/fake-api.ts';
 
 /** The API server's limit, in bytes. */
 const LONGEST_NOTE = 1_024;

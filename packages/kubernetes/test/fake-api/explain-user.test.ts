@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
-import { parseApp } from '../../src/app/parse.ts';
-import { ownersData } from '../../src/platform/kubernetes/objects/owner-table-data.ts';
-import { explainUser } from '../../src/client/kubernetes/explain-user.ts';
-import type { Explanation } from '../../src/routing/explain.ts';
-import { ownerOf } from '../../src/routing/owner-table.ts';
-import { equallyWeighted } from '../../src/routing/tables/member.ts';
-import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { fakeApi, json, refuse, type Asked } from './fake-api.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
+import { ownersData } from '../../src/platform/objects/owner-table-data.ts';
+import { explainUser } from '../../src/client/explain-user.ts';
+import type { Explanation } from '../../../router/src/explain.ts';
+import { ownerOf } from '../../../router/src/owner-table.ts';
+import { equallyWeighted } from '../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../router/src/tables/steady.ts';
+import { fakeApi, json, refuse, type Asked } from '../../../kube/test/fake-api.ts';
 
 const APP = parseApp(
   'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u } } }\nroutes: { /: login }\n',

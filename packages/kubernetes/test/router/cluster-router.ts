@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runRouter } from '../../src/daemon/router/run-router.ts';
-import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
-import { routerState, TOKEN_HEADER, type RouterState } from '../../src/routing/router/router-state.ts';
-import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
+import { HaproxyRouter } from '../../../router/src/router/runtime/haproxy-router.ts';
+import { routerState, TOKEN_HEADER, type RouterState } from '../../../router/src/router/router-state.ts';
+import { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
 import { APP, type FakeApi } from './fake-api.ts';
 
 export const TOKEN = 'internal';

@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { serveDrain } from '../../src/daemon/drain/drain-server.ts';
-import { TOKEN_HEADER } from '../../src/routing/router/router-state.ts';
-import { eventually, HOST } from '../support/haproxy.ts';
+import { TOKEN_HEADER } from '../../../router/src/router/router-state.ts';
+import { eventually, HOST } from '../../../router/test/haproxy.ts';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';
 import { loopback } from './loopback.ts';
 import { KeepAliveLoad, request } from './request.ts';
 import { ServiceAddress } from './service-address.ts';
 import { Shop } from './shop.ts';
-import { soak } from '../support/soak.ts';
+import { soak } from '../../../testing/src/soak.ts';
 
 let shop = new Shop();
 let resources = new AsyncDisposableStack();

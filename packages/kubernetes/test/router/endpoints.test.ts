@@ -4,15 +4,15 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OWNER_WAIT_MS } from '../../src/daemon/router/router-driver.ts';
 import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-tracker.ts';
-import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { eventually, type TestInstance } from '../support/haproxy.ts';
+import { ownerOf, type OwnerTable } from '../../../router/src/owner-table.ts';
+import { eventually, type TestInstance } from '../../../router/test/haproxy.ts';
 import type { ClusterRouter } from './cluster-router.ts';
 import { slice, structureMap } from './fake-api.ts';
 import { loopback } from './loopback.ts';
 import { KeepAliveLoad, request } from './request.ts';
 import { ServiceAddress } from './service-address.ts';
 import { Shop, STRUCTURE } from './shop.ts';
-import { soak } from '../support/soak.ts';
+import { soak } from '../../../testing/src/soak.ts';
 
 let shop = new Shop();
 let resources = new AsyncDisposableStack();

@@ -1,9 +1,9 @@
 /** A router pod finds a failing instance without the controller. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { routerReports } from '../../src/client/kubernetes/router-reports.ts';
-import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { eventually } from '../support/haproxy.ts';
+import { routerReports } from '../../src/client/router-reports.ts';
+import type { Pod } from '../../src/platform/observe/kinds.ts';
+import { eventually } from '../../../router/test/haproxy.ts';
 import { KeepAliveLoad } from './request.ts';
 import { Shop } from './shop.ts';
 

@@ -1,7 +1,7 @@
 /** Requests to a router, at its own address or the Service's. */
 import { Agent, request as httpRequest, type OutgoingHttpHeaders } from 'node:http';
-import { think } from '../support/think.ts';
-import { LoadLoop } from '../support/load-loop.ts';
+import { think } from '../../../testing/src/think.ts';
+import { LoadLoop } from '../../../testing/src/load-loop.ts';
 
 export interface Answer {
   readonly status: number;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
-import { ownerOf } from '../../src/routing/owner-table.ts';
-import { eventually, type TestInstance } from '../support/haproxy.ts';
+import { ownerOf } from '../../../router/src/owner-table.ts';
+import { eventually, type TestInstance } from '../../../router/test/haproxy.ts';
 import { loopback } from './loopback.ts';
 import { request, type Answer } from './request.ts';
 import type { ClusterRouter } from './cluster-router.ts';

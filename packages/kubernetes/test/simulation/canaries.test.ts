@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { valueAt } from '../../src/base/raw-value.ts';
-import { decodeStructure } from '../../src/routing/router/published-structure.ts';
-import { inSoak } from '../support/soak.ts';
+import { valueAt } from '../../../base/src/raw-value.ts';
+import { decodeStructure } from '../../../router/src/router/published-structure.ts';
+import { inSoak } from '../../../testing/src/soak.ts';
 import { disturb, disturbance } from './disturbance.ts';
 import { APP, Simulation, specOf } from './simulation.ts';
-import { digest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
+import { digest } from '../../src/platform/objects/manifest.ts';
+import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
 
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const [GOOD, BAD] = [2, 3];

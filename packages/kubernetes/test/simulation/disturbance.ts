@@ -1,6 +1,6 @@
 /** The faults that can hit controllers and their cluster, as data that fast-check can shrink. */
 import * as fc from 'fast-check';
-import type { ResourceKind } from '../../src/platform/kubernetes/cluster-view.ts';
+import type { ResourceKind } from '../../src/platform/cluster-view.ts';
 import { KINDS, type Fate } from './simulated-controller.ts';
 import { APP, type Release, type Simulation } from './simulation.ts';
 

@@ -3,14 +3,14 @@
  * the history of all changes, so even a momentary violation is caught.
  */
 import assert from 'node:assert/strict';
-import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
+import { digest, type Manifest } from '../../src/platform/objects/manifest.ts';
+import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
 import {
   isConditionTrue,
   type ConfigMap,
   type Job,
   type Secret,
-} from '../../src/platform/kubernetes/observe/kinds.ts';
+} from '../../src/platform/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import type { SimulatedKubernetes } from './simulated-kubernetes.ts';
 

@@ -1,12 +1,12 @@
 /**
  * Whole rounds on a simulated cluster: the real plan, platform and memory; Kubernetes is simulated. The
- * promises that must hold at every moment are in test/simulation/promises.ts and checked all the time.
+ * promises that must hold at every moment are in packages/kubernetes/test/simulation/promises.ts and checked all the time.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { disturb, disturbance, release, type Disturbance } from '../../test/simulation/disturbance.ts';
-import type { Variant } from '../../test/simulation/simulated-controller.ts';
+import { disturb, disturbance, release, type Disturbance } from './disturbance.ts';
+import type { Variant } from './simulated-controller.ts';
 import {
   digestOf,
   releaseOf,
@@ -15,8 +15,8 @@ import {
   type Release,
   type SimulatedDeployment,
   type SimulationOptions,
-} from '../../test/simulation/simulation.ts';
-import { inSoak } from '../../test/support/soak.ts';
+} from './simulation.ts';
+import { inSoak } from '../../../testing/src/soak.ts';
 
 /** Stories that each property is tried with. */
 const STORIES = inSoak(150, 3);

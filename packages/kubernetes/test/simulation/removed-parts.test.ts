@@ -1,8 +1,8 @@
 /** What a release does without: a database, a service; on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BROKEN } from '../../test/simulation/simulated-kubernetes.ts';
-import { Simulation, specOf, type Release } from '../../test/simulation/simulation.ts';
+import { BROKEN } from './simulated-kubernetes.ts';
+import { Simulation, specOf, type Release } from './simulation.ts';
 
 const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
 

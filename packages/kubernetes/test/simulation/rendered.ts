@@ -1,7 +1,7 @@
 /** Renders an application's objects as on a first deployment, with a context that a test may change. */
 import { createHash } from 'node:crypto';
-import { appFromData } from '../../src/app/parse.ts';
-import type { App } from '../../src/app/model.ts';
+import { appFromData } from '../../../spec/src/parse.ts';
+import type { App } from '../../../spec/src/model.ts';
 import {
   foundationLayer,
   migrationSource,
@@ -9,12 +9,12 @@ import {
   serviceLayer,
   revisionHashes,
   type RenderContext,
-} from '../../src/platform/kubernetes/objects/application-objects.ts';
-import type { Manifest, DesiredObject } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { migrationJob, migrationSetOf } from '../../src/platform/kubernetes/objects/migration-job.ts';
-import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/resolved-app.ts';
-import { routingStructure } from '../../src/platform/kubernetes/objects/routing-structure.ts';
-import { instanceCount } from '../../src/scaling/instance-count.ts';
+} from '../../src/platform/objects/application-objects.ts';
+import type { Manifest, DesiredObject } from '../../src/platform/objects/manifest.ts';
+import { migrationJob, migrationSetOf } from '../../src/platform/objects/migration-job.ts';
+import type { ClusterResolvedApp } from '../../src/platform/objects/resolved-app.ts';
+import { routingStructure } from '../../src/platform/objects/routing-structure.ts';
+import { instanceCount } from '../../../engine/src/scaling/instance-count.ts';
 
 export const NAMESPACE = 'team';
 export const APP_UID = 'uid-of-the-app';

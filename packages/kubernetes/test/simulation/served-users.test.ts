@@ -1,7 +1,7 @@
 /** `Ready` means that users are served: on a simulated cluster whose routers take their time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Simulation, type Release } from '../../test/simulation/simulation.ts';
+import { Simulation, type Release } from './simulation.ts';
 
 const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
 const SECOND: Release = { number: 2, kind: 'good', files: 1, more: true };

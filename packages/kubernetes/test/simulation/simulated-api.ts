@@ -4,11 +4,11 @@
  * their own pace.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { KubeApiError } from '../../src/kube/kube-error.ts';
-import type { ObjectMeta, ObjectRef } from '../../src/kube/kube-object.ts';
-import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import { KubeApiError } from '../../../kube/src/kube-error.ts';
+import type { ObjectMeta, ObjectRef } from '../../../kube/src/kube-object.ts';
+import type { Manifest } from '../../src/platform/objects/manifest.ts';
 import { applied } from './server-side-apply.ts';
-import { EPOCH } from './virtual-time.ts';
+import { EPOCH } from '../../../testing/src/virtual-time.ts';
 
 export interface Change {
   readonly kind: string;

@@ -1,7 +1,7 @@
 /** The methods of the API client that a controller uses, backed by a simulated API server. */
-import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/kube/kube-object.ts';
-import type { Selector } from '../../src/kube/list.ts';
-import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import type { ObjectMeta, ObjectRef, ResourceType } from '../../../kube/src/kube-object.ts';
+import type { Selector } from '../../../kube/src/list.ts';
+import type { Manifest } from '../../src/platform/objects/manifest.ts';
 import type { Precondition, SimulatedApi } from './simulated-api.ts';
 
 /** Carries a request to the API server and its response back, or loses either. */

@@ -3,27 +3,27 @@
  * of object at its own pace. It can be killed after any write, or frozen before one, after which it continues with its
  * stale decision. It always believes that it is the leader, because a lease is not a fence.
  */
-import { LoadScaling } from '../../src/controller/load-scaling.ts';
-import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
-import type { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
-import { LoadSampler } from '../../src/scaling/load-sampler.ts';
+import { LoadScaling } from '../../../engine/src/controller/load-scaling.ts';
+import { PerApp } from '../../src/platform/per-app.ts';
+import type { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
+import { LoadSampler } from '../../../engine/src/scaling/load-sampler.ts';
 import { reconcileApp, type ReconcileContext } from '../../src/daemon/operator/reconcile-app.ts';
-import type { ReconcilePlatform } from '../../src/controller/reconcile.ts';
-import { KubeApiError, KubeUnreachable } from '../../src/kube/kube-error.ts';
-import type { KubeClient } from '../../src/kube/kube-client.ts';
-import { reconcileInputs } from '../../src/platform/kubernetes/reconcile-inputs.ts';
-import type { ClusterPlatform } from '../../src/platform/kubernetes/cluster-platform.ts';
-import { ClusterSessions } from '../../src/platform/kubernetes/handoff/cluster-sessions.ts';
-import { DatabaseUpgradeQueue } from '../../src/platform/kubernetes/database/upgrade-queue.ts';
-import { ConfirmedRouters } from '../../src/platform/kubernetes/routers/confirmed-routers.ts';
-import { ClusterView, OWNED_KINDS, type ResourceKind } from '../../src/platform/kubernetes/cluster-view.ts';
-import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/resolved-app.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { ReconcilePlatform } from '../../../engine/src/controller/reconcile.ts';
+import { KubeApiError, KubeUnreachable } from '../../../kube/src/kube-error.ts';
+import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import { reconcileInputs } from '../../src/platform/reconcile-inputs.ts';
+import type { ClusterPlatform } from '../../src/platform/cluster-platform.ts';
+import { ClusterSessions } from '../../src/platform/handoff/cluster-sessions.ts';
+import { DatabaseUpgradeQueue } from '../../src/platform/database/upgrade-queue.ts';
+import { ConfirmedRouters } from '../../src/platform/routers/confirmed-routers.ts';
+import { ClusterView, OWNED_KINDS, type ResourceKind } from '../../src/platform/cluster-view.ts';
+import type { Manifest } from '../../src/platform/objects/manifest.ts';
+import type { ClusterResolvedApp } from '../../src/platform/objects/resolved-app.ts';
+import type { AppObject } from '../../src/platform/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
-import { CanaryWatch } from '../../src/controller/canary/watch.ts';
+import { CanaryWatch } from '../../../engine/src/controller/canary/watch.ts';
 
 export const KINDS: readonly ResourceKind[] = [
   'App',

@@ -3,9 +3,9 @@
  * autoscaler keeps its bounds, and a Job applies its files or fails. A pod becomes ready one tick after its creation if
  * its image works, its Secrets exist, and its migrations are applied. A tick is one second.
  */
-import type { Deployment, Job, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { conditionOf } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { digest, ownerOf, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import type { Deployment, Job, Pod, Secret } from '../../src/platform/observe/kinds.ts';
+import { conditionOf } from '../../src/platform/observe/kinds.ts';
+import { digest, ownerOf, type Manifest } from '../../src/platform/objects/manifest.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 
 /** Instances with such an image never get ready; migrations fail. */

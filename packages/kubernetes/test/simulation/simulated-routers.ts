@@ -1,13 +1,13 @@
 /** The routers of a simulated cluster. On each tick they pick up what was published and ready before it. */
-import type { ConnectRouters } from '../../src/platform/kubernetes/routers/router-states.ts';
-import { SERVICE_LABEL } from '../../src/platform/kubernetes/objects/names.ts';
-import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import type { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
-import { decodeStructure } from '../../src/routing/router/published-structure.ts';
-import type { RouterState } from '../../src/routing/router/router-state.ts';
+import type { ConnectRouters } from '../../src/platform/routers/router-states.ts';
+import { SERVICE_LABEL } from '../../src/platform/objects/names.ts';
+import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/observe/kinds.ts';
+import type { Manifest } from '../../src/platform/objects/manifest.ts';
+import type { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
+import { decodeStructure } from '../../../router/src/router/published-structure.ts';
+import type { RouterState } from '../../../router/src/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
-import type { VersionProbes } from '../../src/platform/platform.ts';
+import type { VersionProbes } from '../../../engine/src/platform/platform.ts';
 
 export class SimulatedRouters {
   readonly #api: SimulatedApi;

@@ -1,15 +1,15 @@
 /** A simulated cluster with one application and two controllers that both believe they are the leader. */
 import assert from 'node:assert/strict';
-import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
+import { digest, type Manifest } from '../../src/platform/objects/manifest.ts';
+import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
 import {
   conditionOf,
   type AppObject,
   type Condition,
   type ConfigMap,
   type Deployment,
-} from '../../src/platform/kubernetes/observe/kinds.ts';
-import { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
+} from '../../src/platform/observe/kinds.ts';
+import { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';

@@ -1,7 +1,7 @@
 /** Long seeded fault sequences. Each has an installation, random faults and releases, and a final release. */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
+import { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
 import { disturb, disturbance } from './disturbance.ts';
 import { Simulation, type Release, type SimulationOptions } from './simulation.ts';
 

@@ -7,8 +7,8 @@
  * submitted. A locking read would not be a snapshot, and could skip entries.
  */
 import { randomBytes } from 'node:crypto';
-import { OperationError } from '../../base/errors.ts';
-import { entryTable, headTable, itemTable, sequencerTable } from '../../database/ledger-tables.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { entryTable, headTable, itemTable, sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
 import { payloadHash, SALT_BYTES, timeText, type Receipt } from '../entry.ts';
 import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
 import type { AppendOutcome, PendingAppend, Submission } from './append-queue.ts';

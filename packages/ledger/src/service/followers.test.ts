@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as tick } from 'node:timers/promises';
-import { sampleEntries } from '../../../test/ledger/sample-log.ts';
+import { sampleEntries } from '../../test/sample-log.ts';
 import { Followers } from './followers.ts';
 
 test('followers at one entry share a read, and thousands at different ones use two connections', async () => {

@@ -1,19 +1,19 @@
 /** Reaches what the database does on this machine: the servers through their sockets, and the statistics in the SQL proxy. */
 import { join } from 'node:path';
-import type { App } from '../../app/model.ts';
-import { OperationError } from '../../base/errors.ts';
-import type { Account } from '../../database/accounts.ts';
-import { schemaChangedAt, serverActivity } from '../../database/activity/server-activity.ts';
-import { parseAccounts, readAccountFiles } from '../../database/agent/account-files.ts';
-import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
-import { serverPaths } from '../../database/server/server-config.ts';
-import { memberFolder } from '../../platform/machine/database/member-processes.ts';
-import { sqlProxyControl } from '../../platform/machine/database/sql-proxy-control.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { DATABASE, isDatabaseServer, SQL_PROXY } from '../../platform/machine/processes/process-record.ts';
-import { leaseFolder } from '../../platform/machine/state/state-folder.ts';
-import type { Target } from '../app-client.ts';
-import { managedDatabase, requireStatistics, type ActivityAccess } from '../database/activity.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import type { Account } from '../../../mariadb/src/accounts.ts';
+import { schemaChangedAt, serverActivity } from '../../../mariadb/src/activity/server-activity.ts';
+import { parseAccounts, readAccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
+import { FileLeaseStore } from '../../../mariadb-ha/src/cluster/file-lease-store.ts';
+import { serverPaths } from '../../../mariadb-ha/src/server/server-config.ts';
+import { memberFolder } from '../platform/database/member-processes.ts';
+import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import { DATABASE, isDatabaseServer, SQL_PROXY } from '../platform/processes/process-record.ts';
+import { leaseFolder } from '../platform/state/state-folder.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { managedDatabase, requireStatistics, type ActivityAccess } from '../../../client/src/database/activity.ts';
 import { findAppFolder, notRunning } from './app-folder.ts';
 
 export async function machineActivity(target: Target): Promise<ActivityAccess> {
@@ -21,7 +21,7 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
   const proxy = sqlProxyControl(state, target.interrupted);
   // Loading the parser takes longer than the rest of `top` and `kill`.
   const file = async (): Promise<App> =>
-    (await (await import('../../app/load.ts')).loadApp(target.app, target.cwd)).app;
+    (await (await import('../../../spec/src/load.ts')).loadApp(target.app, target.cwd)).app;
   const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
     const records = (await ownRunningProcesses(state)).map(({ record }) => record);
     if (records.some(({ id }) => isDatabaseServer(id))) return records;

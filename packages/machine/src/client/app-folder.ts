@@ -1,9 +1,9 @@
 /** Finds the folder of an application on this machine, and explains why its controller does not respond. */
 import { dirname, resolve } from 'node:path';
-import { locateApp } from '../../app/locate.ts';
-import { UserError } from '../../base/errors.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { Target } from '../app-client.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 
 export interface AppFolder {
   readonly folder: string;
@@ -23,7 +23,7 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
   try {
     return (await locateApp(app, cwd)).folder;
   } catch (error) {
-    const { findOrphans } = await import('../../platform/machine/processes/orphans.ts');
+    const { findOrphans } = await import('../platform/processes/orphans.ts');
     const named = resolve(cwd, app ?? '');
     for (const folder of [named, dirname(named)])
       if ((await findOrphans(stateFolder(folder))).length > 0) return folder;
@@ -34,8 +34,8 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
 /** Explains why no controller responds and what to do. Its processes may still be running. */
 export async function notRunning({ state }: Pick<AppFolder, 'state'>): Promise<UserError> {
   const { ownRunningProcesses: survivors } =
-    await import('../../platform/machine/processes/own-processes.ts');
-  const { refuseOrphans } = await import('../../platform/machine/processes/orphans.ts');
+    await import('../platform/processes/own-processes.ts');
+  const { refuseOrphans } = await import('../platform/processes/orphans.ts');
   await refuseOrphans(state);
   const left = await survivors(state);
   if (left.length === 0) return new UserError('the application does not run here; start it: holdfast up');

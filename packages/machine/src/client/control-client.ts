@@ -1,13 +1,13 @@
 /** The client for the controller's API on its Unix socket. */
 import { json } from 'node:stream/consumers';
-import { client, type Transport } from '../../base/calls/client.ts';
-import { overHttp } from '../../base/calls/http.ts';
-import { OtherRelease } from '../../base/calls/messages.ts';
-import { only } from '../../base/calls/serve.ts';
-import { errorCode, OperationError, UserError } from '../../base/errors.ts';
-import type { Build } from '../../base/own-build.ts';
-import { sendRequest } from '../../base/http-request.ts';
-import type { AppStatus, MachineControl } from '../../controller/control.ts';
+import { client, type Transport } from '../../../base/src/calls/client.ts';
+import { overHttp } from '../../../base/src/calls/http.ts';
+import { OtherRelease } from '../../../base/src/calls/messages.ts';
+import { only } from '../../../base/src/calls/serve.ts';
+import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
+import type { Build } from '../../../base/src/own-build.ts';
+import { sendRequest } from '../../../base/src/http-request.ts';
+import type { AppStatus, MachineControl } from '../../../engine/src/controller/control.ts';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {

@@ -1,28 +1,28 @@
 /** Reaches the database of an application on this machine, through the records in its state folder. */
 import { join } from 'node:path';
-import { loadApp } from '../../app/load.ts';
-import type { App, Database } from '../../app/model.ts';
-import { isMultiPrimary } from '../../app/multi-primary.ts';
-import { UserError } from '../../base/errors.ts';
-import { readIfThere, writeJson } from '../../base/files.ts';
-import { migratorUser } from '../../database/accounts.ts';
-import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
-import { connectionUrl } from '../../database/connection-url.ts';
-import { externalUrl, replicaUrlsOf } from '../../platform/machine/database/external-database.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import type { App, Database } from '../../../spec/src/model.ts';
+import { isMultiPrimary } from '../../../spec/src/multi-primary.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { readIfThere, writeJson } from '../../../base/src/files.ts';
+import { migratorUser } from '../../../mariadb/src/accounts.ts';
+import { FileLeaseStore } from '../../../mariadb-ha/src/cluster/file-lease-store.ts';
+import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { externalUrl, replicaUrlsOf } from '../platform/database/external-database.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import {
   DATABASE_PROXY,
   isDatabaseServer,
   type ProcessRecord,
-} from '../../platform/machine/processes/process-record.ts';
-import { leaseFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
-import { directAccess } from '../database/direct-access.ts';
-import { userOfLogin } from '../database/login.ts';
-import type { SqlAccess } from '../database/sql-access.ts';
+} from '../platform/processes/process-record.ts';
+import { leaseFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import type { DatabaseClient, Target, UrlRequest } from '../../../client/src/app-client.ts';
+import { directAccess } from '../../../client/src/database/direct-access.ts';
+import { userOfLogin } from '../../../client/src/database/login.ts';
+import type { SqlAccess } from '../../../client/src/database/sql-access.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
-import { endInitialDataHold } from '../../platform/machine/database/initial-data-hold.ts';
+import { endInitialDataHold } from '../platform/database/initial-data-hold.ts';
 
 export function machineDatabase(
   { state }: AppFolder,
@@ -40,7 +40,7 @@ export function machineDatabase(
     async migrationFiles() {
       const { app, folder } = await loadApp(target.app, target.cwd);
       if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
-      return (await import('../../migration/files/source.ts')).readMigrations(
+      return (await import('../../../migrator/src/files/source.ts')).readMigrations(
         join(folder, app.migrations.path),
       );
     },

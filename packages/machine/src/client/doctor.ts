@@ -1,30 +1,30 @@
 /** The `doctor` checks for this machine: Node, the required programs, and the application in this folder. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { dotenvClashes } from '../../app/dotenv-clashes.ts';
-import { loadApp } from '../../app/load.ts';
-import type { App } from '../../app/model.ts';
-import { messageOf, UserError } from '../../base/errors.ts';
-import { listed } from '../../base/format.ts';
-import { hostAndPort } from '../../base/host-and-port.ts';
-import { version } from '../../base/own-build.ts';
-import { findProgram, PACKAGES, type Program } from '../../base/programs.ts';
+import { dotenvClashes } from '../../../spec/src/dotenv-clashes.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { messageOf, UserError } from '../../../base/src/errors.ts';
+import { listed } from '../../../base/src/format.ts';
+import { hostAndPort } from '../../../base/src/host-and-port.ts';
+import { version } from '../../../base/src/own-build.ts';
+import { findProgram, PACKAGES, type Program } from '../../../base/src/programs.ts';
 import {
   compareSeries,
   parseVersion,
   seriesOf,
   TESTED_SERIES,
-} from '../../database/server/server-version.ts';
-import { isKeyExported } from '../../platform/machine/backup/key-files.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { isFree } from '../../platform/machine/ports/ports.ts';
-import { ROUTER } from '../../platform/machine/processes/process-record.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import type { Target } from '../app-client.ts';
-import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../finding.ts';
+} from '../../../mariadb/src/server/server-version.ts';
+import { isKeyExported } from '../platform/backup/key-files.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { isFree } from '../platform/ports/ports.ts';
+import { ROUTER } from '../platform/processes/process-record.ts';
+import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../../../client/src/finding.ts';
 import { runningMismatch } from './running-version.ts';
-import { appArmorRemedy, CONFINED } from '../../platform/machine/database/apparmor.ts';
+import { appArmorRemedy, CONFINED } from '../platform/database/apparmor.ts';
 
 /** How long a program may take to print its version, in ms. */
 const VERSION_TIMEOUT = 10_000;

@@ -1,14 +1,14 @@
 /** Reaches the ledger of an application on this machine, through the records in its state folder. */
-import { UserError } from '../../base/errors.ts';
-import { readIfThere } from '../../base/files.ts';
-import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
-import { Ledger } from '../../ledger/client/ledger.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { ledgerFiles, storedLedgerUrls } from '../../platform/machine/ledger/resolve-ledger.ts';
-import { LEDGER } from '../../platform/machine/processes/process-record.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import type { LedgerAccess } from '../app-client.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { readIfThere } from '../../../base/src/files.ts';
+import { checkpointFolder } from '../../../ledger/src/checkpoint-folder.ts';
+import { Ledger } from '../../../ledger/src/client/ledger.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { ledgerFiles, storedLedgerUrls } from '../platform/ledger/resolve-ledger.ts';
+import { LEDGER } from '../platform/processes/process-record.ts';
+import type { StateFolder } from '../platform/state/state-folder.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import type { LedgerAccess } from '../../../client/src/app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
 export function machineLedger({ state }: AppFolder): LedgerAccess {

@@ -1,29 +1,29 @@
 /** Brings an application up on this machine: starts or upgrades its controller, and has it load the file. */
-import { dotenvClashes } from '../app/dotenv-clashes.ts';
-import { notesForMachine } from '../app/platform-keys.ts';
-import { loadApp } from '../app/load.ts';
-import { OperationError } from '../base/errors.ts';
-import { pollUntil } from '../base/poll.ts';
-import type { AppStatus, MachineControl } from '../controller/control.ts';
-import type { NamedPhasePlan } from '../controller/plan.ts';
-import { openStateFolder } from '../platform/machine/state/open-state-folder.ts';
-import { refuseOrphans } from '../platform/machine/processes/orphans.ts';
-import { controlSocket, stateFolder } from '../platform/machine/state/state-folder.ts';
-import { updateSavedShell } from '../platform/machine/systemd/saved-shell.ts';
-import type { LogLine, Target } from './app-client.ts';
+import { dotenvClashes } from '../../../spec/src/dotenv-clashes.ts';
+import { notesForMachine } from '../../../spec/src/platform-keys.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import type { AppStatus, MachineControl } from '../../../engine/src/controller/control.ts';
+import type { NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
+import { openStateFolder } from '../platform/state/open-state-folder.ts';
+import { refuseOrphans } from '../platform/processes/orphans.ts';
+import { controlSocket, stateFolder } from '../platform/state/state-folder.ts';
+import { updateSavedShell } from '../platform/systemd/saved-shell.ts';
+import type { LogLine, Target } from '../../../client/src/app-client.ts';
 import {
   controlClient,
   ControllerSilent,
   NotRunning,
   requireStillRunning,
   unlessGone,
-} from './machine/control-client.ts';
-import type { LocalVersion } from './machine/local-setup.ts';
-import { followLogs, lastOutput } from './machine/log-reader.ts';
-import { runningMismatch } from './machine/running-version.ts';
-import { shellValues } from './machine/shell-values.ts';
-import { startController, type StartedController } from './machine/start-controller.ts';
-import type { RolloutSteps } from '../app/model.ts';
+} from './control-client.ts';
+import type { LocalVersion } from './local-setup.ts';
+import { followLogs, lastOutput } from './log-reader.ts';
+import { runningMismatch } from './running-version.ts';
+import { shellValues } from './shell-values.ts';
+import { startController, type StartedController } from './start-controller.ts';
+import type { RolloutSteps } from '../../../spec/src/model.ts';
 
 /** The polling interval for the controller, in ms. */
 const POLL_INTERVAL = 80;
@@ -45,7 +45,7 @@ export class LocalApp {
     for (const clash of await dotenvClashes(app, folder)) target.notify(`warning: ${clash}`);
     for (const note of notesForMachine(app)) target.notify(`note: ${note}`);
     const state = stateFolder(folder);
-    const lost = app.backup && (await (await import('./machine/lost-secrets.ts')).lostSecretsWarning(state));
+    const lost = app.backup && (await (await import('./lost-secrets.ts')).lostSecretsWarning(state));
     if (lost !== undefined) target.notify(lost);
     return new LocalApp({ app, file, folder, state, shell: target.env }, target);
   }
@@ -69,7 +69,7 @@ export class LocalApp {
 
   /** Returns what `up` would do now, without changing anything. */
   async plan(): Promise<readonly NamedPhasePlan[]> {
-    const { planApplication } = await import('./machine/locked-machine.ts');
+    const { planApplication } = await import('./locked-machine.ts');
     const phases = await planApplication(this.setup);
     if (phases !== undefined) return phases;
     const mismatch = await runningMismatch(this.setup.state);
@@ -139,7 +139,7 @@ export class LocalApp {
     const shell =
       (await runningMismatch(this.setup.state)) &&
       (await (
-        await import('./machine/replace-controller.ts')
+        await import('./replace-controller.ts')
       ).stopOutdatedController(this.setup, this.#target));
     if (shell === 'restarted') return true;
     const started = shell && (await startController({ ...this.setup, shell }));
@@ -187,8 +187,8 @@ export class LocalApp {
 
   async #replaceIfHung(): Promise<void> {
     const { setup } = this;
-    const { replaceHungController } = await import('./machine/hung-controller.ts');
-    const { successorShell } = await import('./machine/replace-controller.ts');
+    const { replaceHungController } = await import('./hung-controller.ts');
+    const { successorShell } = await import('./replace-controller.ts');
     this.#hasReplaced ||= await replaceHungController({
       ...this.#target,
       state: setup.state,

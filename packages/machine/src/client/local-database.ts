@@ -1,15 +1,15 @@
 /** Finds the database of an application on this machine, for tools that connect to it directly. */
-import type { App } from '../app/model.ts';
-import { servicesWithAccount } from '../app/service-access.ts';
-import type { Environment } from '../base/environment.ts';
-import { UserError } from '../base/errors.ts';
-import { serviceUser } from '../database/accounts.ts';
-import { connectionUrl } from '../database/connection-url.ts';
-import { externalUrl } from '../platform/machine/database/external-database.ts';
-import { checkStateFolder } from '../platform/machine/state/open-state-folder.ts';
-import { stateFolder } from '../platform/machine/state/state-folder.ts';
-import { notRunning } from './machine/app-folder.ts';
-import { databaseEndpoint, storedPassword, writePort } from './machine/database.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { servicesWithAccount } from '../../../spec/src/service-access.ts';
+import type { Environment } from '../../../base/src/environment.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { serviceUser } from '../../../mariadb/src/accounts.ts';
+import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { externalUrl } from '../platform/database/external-database.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { stateFolder } from '../platform/state/state-folder.ts';
+import { notRunning } from './app-folder.ts';
+import { databaseEndpoint, storedPassword, writePort } from './database.ts';
 
 export interface LocalDatabase {
   /** The URL contains a password. */

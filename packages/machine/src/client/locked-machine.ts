@@ -1,14 +1,14 @@
 /** Works on an application's processes directly, under its lock, for a controller or while there is none. */
-import { loadApp } from '../../app/load.ts';
-import { Controller } from '../../controller/machine/controller.ts';
-import type { NamedPhasePlan } from '../../controller/plan.ts';
-import { claimStateFolder } from '../../platform/machine/state/claim.ts';
-import { tryLock, type ControllerLock } from '../../platform/machine/state/lock.ts';
-import { MachinePlatform } from '../../platform/machine/machine-platform.ts';
-import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { releasePorts } from '../../platform/machine/ports/reservations.ts';
-import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
-import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { Controller } from '../controller/controller.ts';
+import type { NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
+import { claimStateFolder } from '../platform/state/claim.ts';
+import { tryLock, type ControllerLock } from '../platform/state/lock.ts';
+import { MachinePlatform } from '../platform/machine-platform.ts';
+import { openStateFolder } from '../platform/state/open-state-folder.ts';
+import { releasePorts } from '../platform/ports/reservations.ts';
+import { refuseOrphans } from '../platform/processes/orphans.ts';
+import { fileStateStore } from '../platform/state/file-state-store.ts';
 import type { LocalSetup } from './local-setup.ts';
 
 /** The machine platform of an application, locked for this process alone. */

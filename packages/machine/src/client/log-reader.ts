@@ -1,14 +1,14 @@
 /** Reads the log files of processes on this machine, while they are being written and truncated. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { jobId } from '../../app/jobs/job-id.ts';
-import { UserError } from '../../base/errors.ts';
-import { readRange, unlessMissing } from '../../base/files.ts';
-import { sleep } from '../../base/sleep.ts';
-import { sizeOf } from '../../platform/machine/processes/log-file.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { LogLine, LogQuery } from '../app-client.ts';
-import { inTimeOrder, timedByText, WITH_CONTROLLER } from '../log-order.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { readRange, unlessMissing } from '../../../base/src/files.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { sizeOf } from '../platform/processes/log-file.ts';
+import type { StateFolder } from '../platform/state/state-folder.ts';
+import type { LogLine, LogQuery } from '../../../client/src/app-client.ts';
+import { inTimeOrder, timedByText, WITH_CONTROLLER } from '../../../client/src/log-order.ts';
 
 /** The polling interval for followed files, in ms. */
 const FOLLOW_INTERVAL = 150;
@@ -27,7 +27,7 @@ export async function logIds(folder: string): Promise<string[]> {
 /** Returns the last `count` lines of a process's log. An instance's are without those of the earlier instances that had its id. */
 export async function lastOutput(state: StateFolder, id: string, count: number): Promise<string[]> {
   // Its schema would slow down every `status`.
-  const { readRecords } = await import('../../platform/machine/processes/process-record.ts');
+  const { readRecords } = await import('../platform/processes/process-record.ts');
   const record = (await readRecords(state.processes).catch(() => [])).find((one) => one.id === id);
   return (await lastLines(state.logs, id, count, record?.outputFrom)).map(({ text }) => text);
 }

@@ -1,9 +1,9 @@
 /** Rotates the database passwords of an application on this machine, which are stored in the state folder. */
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileSafely } from '../../base/files.ts';
-import { adminUser } from '../../database/accounts.ts';
-import { BEFORE, NEXT, type AccountFiles } from '../../database/agent/account-files.ts';
+import { writeFileSafely } from '../../../base/src/files.ts';
+import { adminUser } from '../../../mariadb/src/accounts.ts';
+import { BEFORE, NEXT, type AccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
 import {
   revokeOldValues,
   keepsCertificate,
@@ -11,14 +11,14 @@ import {
   activateNextValues,
   replaceValue,
   type FileChanges,
-} from '../../database/agent/rotation.ts';
-import { connectionUrl } from '../../database/connection-url.ts';
-import { GROUP_CERTIFICATE } from '../../database/cluster/group-certificate.ts';
-import { probeDatabase, type DatabaseProbeResult } from '../../database/probe.ts';
-import { isDatabaseServer } from '../../platform/machine/processes/process-record.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
+} from '../../../mariadb-ha/src/agent/rotation.ts';
+import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
+import { probeDatabase, type DatabaseProbeResult } from '../../../mariadb/src/probe.ts';
+import { isDatabaseServer } from '../platform/processes/process-record.ts';
+import type { StateFolder } from '../platform/state/state-folder.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import { untilApplied, type PasswordRotation } from '../../../client/src/database/password-rotation.ts';
 
 /** How long the servers may take to apply a step, and one server to respond, in ms. */
 const FOLLOW_TIMEOUT = 60_000;

@@ -2,50 +2,50 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { loadApp } from '../../app/load.ts';
-import { locateApp } from '../../app/locate.ts';
-import type { App } from '../../app/model.ts';
-import type { ApplicationState } from '../../backup/archive/application-state.ts';
-import { compactTime } from '../../backup/archive/format.ts';
-import { identityOf } from '../../backup/archive/keys.ts';
-import { KEY_SEED_BYTES, settingsAt, type BackupSettings } from '../../backup/settings.ts';
-import { volumeSettings } from '../../platform/backup-settings.ts';
-import { cloudVariables, credentialKeys } from '../../backup/store/store-variables.ts';
-import { defined } from '../../base/defined.ts';
-import { messageOf, UserError } from '../../base/errors.ts';
-import { readIfThere, writeFileSafely } from '../../base/files.ts';
-import { isDataLost } from '../../database/recovery/lost-data.ts';
-import { serverPaths } from '../../database/server/server-config.ts';
-import { backupFiles, KEY_SEED } from '../../platform/machine/backup/backup-files.ts';
-import { hasData } from '../../platform/machine/backup/database-traces.ts';
-import { keyFiles, noteKeyExported } from '../../platform/machine/backup/key-files.ts';
-import { formerSeeds } from '../../platform/machine/backup/machine-state.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { ApplicationState } from '../../../backup/src/archive/application-state.ts';
+import { compactTime } from '../../../backup/src/archive/format.ts';
+import { identityOf } from '../../../backup/src/archive/keys.ts';
+import { KEY_SEED_BYTES, settingsAt, type BackupSettings } from '../../../backup/src/settings.ts';
+import { volumeSettings } from '../../../engine/src/platform/backup-settings.ts';
+import { cloudVariables, credentialKeys } from '../../../backup/src/store/store-variables.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { messageOf, UserError } from '../../../base/src/errors.ts';
+import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
+import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
+import { serverPaths } from '../../../mariadb-ha/src/server/server-config.ts';
+import { backupFiles, KEY_SEED } from '../platform/backup/backup-files.ts';
+import { hasData } from '../platform/backup/database-traces.ts';
+import { keyFiles, noteKeyExported } from '../platform/backup/key-files.ts';
+import { formerSeeds } from '../platform/backup/machine-state.ts';
 import {
   absoluteLocation,
   isOriginalsArchive,
   machineSettings,
   storeVariables,
-} from '../../platform/machine/backup/resolve-backup.ts';
-import { readCommandEnd, writeCommandEnd } from '../../platform/machine/database/command-end.ts';
-import { ledgerFiles } from '../../platform/machine/ledger/resolve-ledger.ts';
-import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { holderOf } from '../../platform/machine/state/lock-holder.ts';
-import { generatedSecret } from '../../platform/machine/state/secret-store.ts';
-import { controlSocket, stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { Target } from '../app-client.ts';
-import { noBackup, type ShowProgress } from '../backup/backup-access.ts';
-import { isKept, requireKeepable } from '../backup/copied-keys.ts';
-import type { Rebuild, RebuildRequest } from '../backup/rebuild.ts';
-import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../backup/saved-secrets.ts';
+} from '../platform/backup/resolve-backup.ts';
+import { readCommandEnd, writeCommandEnd } from '../platform/database/command-end.ts';
+import { ledgerFiles } from '../platform/ledger/resolve-ledger.ts';
+import { refuseOrphans } from '../platform/processes/orphans.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import { holderOf } from '../platform/state/lock-holder.ts';
+import { generatedSecret } from '../platform/state/secret-store.ts';
+import { controlSocket, stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { noBackup, type ShowProgress } from '../../../client/src/backup/backup-access.ts';
+import { isKept, requireKeepable } from '../../../client/src/backup/copied-keys.ts';
+import type { Rebuild, RebuildRequest } from '../../../client/src/backup/rebuild.ts';
+import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../../../client/src/backup/saved-secrets.ts';
 import type { AppFolder } from './app-folder.ts';
 import { inProcess, type LocalBackup } from './backup.ts';
 import { controlClient, unlessGone } from './control-client.ts';
 import { lockMachine } from './locked-machine.ts';
 import { secretsIn } from './secrets.ts';
 import { stopOnMachine } from './stop.ts';
-import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { endInitialDataHold } from '../../platform/machine/database/initial-data-hold.ts';
+import { openStateFolder } from '../platform/state/open-state-folder.ts';
+import { endInitialDataHold } from '../platform/database/initial-data-hold.ts';
 
 interface Destination extends AppFolder {
   readonly isRunning: boolean;

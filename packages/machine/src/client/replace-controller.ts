@@ -3,20 +3,20 @@
  * because any other signal makes it stop the whole application, and it is designed to be killed at any moment
  * (docs/internals/decisions/0060-upgrade-by-up.md).
  */
-import { OperationError, UserError } from '../../base/errors.ts';
-import { lockFile } from '../../base/file-lock.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
-import { sleep } from '../../base/sleep.ts';
-import { MIGRATIONS } from '../../platform/machine/database/migration-command.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
-import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
-import { updateSavedShell } from '../../platform/machine/systemd/saved-shell.ts';
-import { UNIT_VARIABLE } from '../../platform/machine/systemd/unit-file.ts';
-import type { ControllerMismatch } from '../../platform/version-mismatch.ts';
-import type { Target } from '../app-client.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { lockFile } from '../../../base/src/file-lock.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { isAlive, type ProcessIdentity } from '../../../base/src/process-identity.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { MIGRATIONS } from '../platform/database/migration-command.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import { holderOf, type StartedProcess } from '../platform/state/lock-holder.ts';
+import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
+import { inheritedShell, requireStartable } from '../platform/successor.ts';
+import { updateSavedShell } from '../platform/systemd/saved-shell.ts';
+import { UNIT_VARIABLE } from '../platform/systemd/unit-file.ts';
+import type { ControllerMismatch } from '../../../engine/src/platform/version-mismatch.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { controlClient, unlessGone } from './control-client.ts';
 import type { LocalVersion } from './local-setup.ts';
 import { runningMismatch } from './running-version.ts';

@@ -2,22 +2,22 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { loadApp } from '../../app/load.ts';
-import { hasDatabaseAccount } from '../../app/service-access.ts';
-import type { Environment } from '../../base/environment.ts';
-import { messageOf } from '../../base/errors.ts';
-import { migratorUser, serviceUser } from '../../database/accounts.ts';
-import { runningEndpoints } from '../../platform/machine/instances/running-endpoints.ts';
-import { serviceEnvironment, withTemplates } from '../../platform/machine/instances/service-environment.ts';
-import { workingFolder } from '../../platform/machine/instances/working-folder.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { requireService } from '../../scaling/override-checks.ts';
-import type { Target } from '../app-client.ts';
-import { localDatabase } from '../local-database.ts';
-import type { OneOffCommand } from '../one-off-command.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { hasDatabaseAccount } from '../../../spec/src/service-access.ts';
+import type { Environment } from '../../../base/src/environment.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { migratorUser, serviceUser } from '../../../mariadb/src/accounts.ts';
+import { runningEndpoints } from '../platform/instances/running-endpoints.ts';
+import { serviceEnvironment, withTemplates } from '../platform/instances/service-environment.ts';
+import { workingFolder } from '../platform/instances/working-folder.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import { requireService } from '../../../engine/src/scaling/override-checks.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import { localDatabase } from './local-database.ts';
+import type { OneOffCommand } from '../../../client/src/one-off-command.ts';
 import { warnOfOtherController } from './running-version.ts';
-import { recordCommand } from '../../platform/machine/backup/one-off-commands.ts';
+import { recordCommand } from '../platform/backup/one-off-commands.ts';
 
 /** The exit code that a shell uses for a missing program. */
 const NOT_FOUND = 127;

@@ -1,8 +1,8 @@
 /** Compares the controller that runs on this machine with this CLI. */
-import { ownBuild } from '../../base/own-build.ts';
-import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { controllerMismatch, type ControllerMismatch } from '../../platform/version-mismatch.ts';
-import type { Target } from '../app-client.ts';
+import { ownBuild } from '../../../base/src/own-build.ts';
+import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
+import { controllerMismatch, type ControllerMismatch } from '../../../engine/src/platform/version-mismatch.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts';
 
 /**

@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { locateApp } from '../../app/locate.ts';
-import { syncFolder, unlessMissing } from '../../base/files.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { Target } from '../app-client.ts';
-import type { SecretStore } from '../secrets/secrets.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { syncFolder, unlessMissing } from '../../../base/src/files.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
+import type { Target } from '../../../client/src/app-client.ts';
+import type { SecretStore } from '../../../client/src/secrets/secrets.ts';
 
 export async function machineSecrets({ app, cwd }: Target): Promise<SecretStore> {
   const state = stateFolder((await locateApp(app, cwd)).folder);

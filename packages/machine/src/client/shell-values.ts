@@ -2,8 +2,8 @@
  * Finds the variables that the file takes from the shell. A command sends them to the controller, whose environment may
  * differ. Pure.
  */
-import type { App } from '../../app/model.ts';
-import { cloudVariables } from '../../backup/store/store-variables.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { cloudVariables } from '../../../backup/src/store/store-variables.ts';
 
 export function shellVariables(app: App): string[] {
   const sources = [

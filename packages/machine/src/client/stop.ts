@@ -1,11 +1,11 @@
 /** Stops an application on this machine, including whatever a killed controller has left running. */
 import { existsSync } from 'node:fs';
-import { errorCode, OperationError } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { terminateOrphans } from '../../platform/machine/processes/orphans.ts';
-import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { Target } from '../app-client.ts';
+import { errorCode, OperationError } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { terminateOrphans } from '../platform/processes/orphans.ts';
+import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
+import type { Target } from '../../../client/src/app-client.ts';
 import { findAppFolder } from './app-folder.ts';
 import { controlClient, probeController, unlessGone } from './control-client.ts';
 

@@ -4,27 +4,27 @@
  */
 import { randomUUID } from 'node:crypto';
 import pLimit from 'p-limit';
-import type { App } from '../../app/model.ts';
-import { shortDigest } from '../../base/digest.ts';
-import { UserError } from '../../base/errors.ts';
-import { ownBuild } from '../../base/own-build.ts';
-import type { Observation } from '../../platform/observation.ts';
+import type { App } from '../../../spec/src/model.ts';
+import { shortDigest } from '../../../base/src/digest.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { ownBuild } from '../../../base/src/own-build.ts';
+import type { Observation } from '../../../engine/src/platform/observation.ts';
 import type {
   ControllerState,
   ControllerStateStore,
   Platform,
   ResolvedApp,
-} from '../../platform/platform.ts';
-import { requireSiteKey } from '../../app/site-checks.ts';
+} from '../../../engine/src/platform/platform.ts';
+import { requireSiteKey } from '../../../spec/src/site-checks.ts';
 import {
   nextMaintenance,
   nextState,
   releaseStateOf,
   type ReleaseState,
   type ReleaseStep,
-} from '../../release/state.ts';
-import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
-import type { Desired } from '../desired.ts';
+} from '../../../engine/src/release/state.ts';
+import { requireService, requireWithinBounds } from '../../../engine/src/scaling/override-checks.ts';
+import type { Desired } from '../../../engine/src/controller/desired.ts';
 import { keptScale } from './kept-scale.ts';
 
 type Restarts = ControllerState['restarts'];

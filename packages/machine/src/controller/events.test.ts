@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { COMPONENT_NAMES } from '../../platform/components.ts';
-import type { Observation } from '../../platform/observation.ts';
+import { COMPONENT_NAMES } from '../../../engine/src/platform/components.ts';
+import type { Observation } from '../../../engine/src/platform/observation.ts';
 import { changesBetween } from './events.ts';
 
 function observed(state: string, instances: object[] = []): Observation {

@@ -1,11 +1,11 @@
 /** Events of the controller on a machine, for the terminal and the controller's log. */
-import { jobId } from '../../app/jobs/job-id.ts';
-import { hostAndPort } from '../../base/host-and-port.ts';
-import { COMPONENT_NAMES } from '../../platform/components.ts';
-import { describeResult, newResults } from '../../platform/job-results.ts';
-import type { InstanceObservation, Observation } from '../../platform/observation.ts';
-import { reportChanges } from '../../routing/router/router-report.ts';
-import type { UnresponsiveProcess } from '../../platform/status.ts';
+import { jobId } from '../../../spec/src/jobs/job-id.ts';
+import { hostAndPort } from '../../../base/src/host-and-port.ts';
+import { COMPONENT_NAMES } from '../../../engine/src/platform/components.ts';
+import { describeResult, newResults } from '../../../engine/src/platform/job-results.ts';
+import type { InstanceObservation, Observation } from '../../../engine/src/platform/observation.ts';
+import { reportChanges } from '../../../router/src/router/router-report.ts';
+import type { UnresponsiveProcess } from '../../../engine/src/platform/status.ts';
 
 export interface ControllerEvent {
   /** The time in ms since the epoch. */

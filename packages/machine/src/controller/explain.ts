@@ -1,7 +1,7 @@
 /** Answers `explain` on a machine, from the owner table and the router's sticky sessions. */
-import type { App } from '../../app/model.ts';
-import type { Observation } from '../../platform/observation.ts';
-import type { Platform, ResolvedApp } from '../../platform/platform.ts';
+import type { App } from '../../../spec/src/model.ts';
+import type { Observation } from '../../../engine/src/platform/observation.ts';
+import type { Platform, ResolvedApp } from '../../../engine/src/platform/platform.ts';
 import {
   explainKey,
   remainingDrainTime,
@@ -10,10 +10,10 @@ import {
   statefulServiceOf,
   type Explanation,
   type ExplainRequest,
-} from '../../routing/explain.ts';
-import { isReplicated } from '../../routing/handoff/replicated-table.ts';
-import { ownerOfSlot } from '../../routing/owner-table.ts';
-import { slotOf } from '../../protocol/slot.ts';
+} from '../../../router/src/explain.ts';
+import { isReplicated } from '../../../router/src/handoff/replicated-table.ts';
+import { ownerOfSlot } from '../../../router/src/owner-table.ts';
+import { slotOf } from '../../../sessions/src/protocol/slot.ts';
 
 export interface ExplainInput<P extends ResolvedApp> {
   readonly app: App;

@@ -1,8 +1,8 @@
 /** Plans the first steps for a version without applying them, for `up --dry-run`. */
-import { announcedContract } from '../contract.ts';
-import type { PhaseInput } from '../phase.ts';
-import { MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
-import { nextState } from '../../release/state.ts';
+import { announcedContract } from '../../../engine/src/controller/contract.ts';
+import type { PhaseInput } from '../../../engine/src/controller/phase.ts';
+import { MACHINE_PHASES, plan, type NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
+import { nextState } from '../../../engine/src/release/state.ts';
 
 export function firstSteps(input: PhaseInput): readonly NamedPhasePlan[] {
   const desired = { ...input.desired, refused: undefined };

@@ -1,14 +1,14 @@
 /** Records an application's history: its traffic in the controller's memory, and its events in a file too. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeJson } from '../../base/files.ts';
-import { orUndefined } from '../../base/or-undefined.ts';
-import type { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
-import type { History, TimelineEvent } from '../../platform/history.ts';
-import { recordTraffic } from '../../platform/history/record-traffic.ts';
-import { handoffSessions } from '../../platform/history/status-changes.ts';
-import type { ResolvedApp } from '../../platform/platform.ts';
-import { readCounters, type TrafficCounters } from '../../routing/router/runtime/traffic-counters.ts';
+import { writeJson } from '../../../base/src/files.ts';
+import { orUndefined } from '../../../base/src/or-undefined.ts';
+import type { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
+import type { History, TimelineEvent } from '../../../engine/src/platform/history.ts';
+import { recordTraffic } from '../../../engine/src/platform/history/record-traffic.ts';
+import { handoffSessions } from '../../../engine/src/platform/history/status-changes.ts';
+import type { ResolvedApp } from '../../../engine/src/platform/platform.ts';
+import { readCounters, type TrafficCounters } from '../../../router/src/router/runtime/traffic-counters.ts';
 import type { Controller } from './controller.ts';
 import { Timeline } from './timeline.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, PRIMARY, REPLICA } from '../../../test/support/statuses.ts';
-import { defined } from '../../base/defined.ts';
-import { AWAITS_RESTART } from '../../database/cluster/restart-order.ts';
-import { holdReason } from '../../database/migration-hold.ts';
-import { HISTORY_SPAN } from '../../platform/history.ts';
-import { BARE_STATUS } from '../../../test/support/sample-observations.ts';
-import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+import { HEALTHY, PRIMARY, REPLICA } from '../../../engine/test/statuses.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { AWAITS_RESTART } from '../../../mariadb-ha/src/cluster/restart-order.ts';
+import { holdReason } from '../../../mariadb/src/migration-hold.ts';
+import { HISTORY_SPAN } from '../../../engine/src/platform/history.ts';
+import { BARE_STATUS } from '../../../engine/test/sample-observations.ts';
+import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
 import { Timeline, type Snapshot } from './timeline.ts';
 
 interface Facts {

@@ -1,6 +1,6 @@
 /** The events of the last hour on a machine, derived from successive statuses. Pure. */
-import { HISTORY_SPAN, type TimelineEvent } from '../../platform/history.ts';
-import { sessionLosses } from '../../platform/history/session-losses.ts';
+import { HISTORY_SPAN, type TimelineEvent } from '../../../engine/src/platform/history.ts';
+import { sessionLosses } from '../../../engine/src/platform/history/session-losses.ts';
 import {
   crashes,
   failedMigrations,
@@ -9,9 +9,9 @@ import {
   serversDown,
   type Change,
   type LastPrimary,
-} from '../../platform/history/status-changes.ts';
-import type { Status } from '../../platform/status.ts';
-import { withoutQuotes } from '../../base/quoted-text.ts';
+} from '../../../engine/src/platform/history/status-changes.ts';
+import type { Status } from '../../../engine/src/platform/status.ts';
+import { withoutQuotes } from '../../../base/src/quoted-text.ts';
 
 /** Bounds the memory while many instances are in a crash loop. The oldest crashes go first. */
 const MAX_EVENTS = 500;

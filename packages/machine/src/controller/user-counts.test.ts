@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../app/parse.ts';
-import type { InstanceObservation } from '../../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../../test/support/sample-observations.ts';
+import { parseApp } from '../../../spec/src/parse.ts';
+import type { InstanceObservation } from '../../../engine/src/platform/observation.ts';
+import { sampleInstance, sampleObservation } from '../../../engine/test/sample-observations.ts';
 import { withUsers } from './user-counts.ts';
 
 const app = parseApp(

@@ -1,16 +1,16 @@
 /** `holdfast watchdog` runs when the controller's watchdog has heard nothing from it, and replaces it if it hangs. */
-import { loadApp } from '../../app/load.ts';
-import { locateApp } from '../../app/locate.ts';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { createLogger } from '../../base/log.ts';
-import { replaceHungController } from '../../client/machine/hung-controller.ts';
-import type { LocalSetup } from '../../client/machine/local-setup.ts';
-import { runningVersionId } from '../../controller/machine/desired-store.ts';
-import type { StartedProcess } from '../../platform/machine/state/lock-holder.ts';
-import { stateFolder } from '../../platform/machine/state/state-folder.ts';
-import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
-import { controllerShell } from '../../platform/machine/systemd/saved-shell.ts';
-import type { DaemonContext } from '../context.ts';
+import { loadApp } from '../../../spec/src/load.ts';
+import { locateApp } from '../../../spec/src/locate.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { createLogger } from '../../../base/src/log.ts';
+import { replaceHungController } from '../client/hung-controller.ts';
+import type { LocalSetup } from '../client/local-setup.ts';
+import { runningVersionId } from '../controller/desired-store.ts';
+import type { StartedProcess } from '../platform/state/lock-holder.ts';
+import { stateFolder } from '../platform/state/state-folder.ts';
+import { inheritedShell, requireStartable } from '../platform/successor.ts';
+import { controllerShell } from '../platform/systemd/saved-shell.ts';
+import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 
 /** @param version the `runningVersionId` that the controller has last sent */
 export async function examineController(

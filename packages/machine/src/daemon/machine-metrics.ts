@@ -1,21 +1,21 @@
 /** Collects the metrics of every component of an application on this machine. */
 import { join } from 'node:path';
-import { OperationError } from '../../base/errors.ts';
-import { exposition, SOURCE_TIMEOUT } from '../../base/metrics/exposition.ts';
-import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
-import { readMetrics } from '../../base/metrics/read-metrics.ts';
-import { storedPassword } from '../../client/machine/database.ts';
-import type { ReconcileCounts } from '../../controller/reconcile-counts.ts';
-import { statusMetrics } from '../../controller/status-metrics.ts';
-import { adminUser } from '../../database/accounts.ts';
-import { serverMetrics } from '../../database/metrics/server-metrics.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
-import { DATABASE, LEDGER, ROUTER, SQL_PROXY } from '../../platform/machine/processes/process-record.ts';
-import { type StateFolder, routerSocket } from '../../platform/machine/state/state-folder.ts';
-import type { Status } from '../../platform/status.ts';
-import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
-import { proxyMetrics } from '../../database/proxy/proxy-metrics.ts';
-import { sqlProxyControl } from '../../platform/machine/database/sql-proxy-control.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { exposition, SOURCE_TIMEOUT } from '../../../base/src/metrics/exposition.ts';
+import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../../base/src/metrics/merge.ts';
+import { readMetrics } from '../../../base/src/metrics/read-metrics.ts';
+import { storedPassword } from '../client/database.ts';
+import type { ReconcileCounts } from '../../../engine/src/controller/reconcile-counts.ts';
+import { statusMetrics } from '../../../engine/src/controller/status-metrics.ts';
+import { adminUser } from '../../../mariadb/src/accounts.ts';
+import { serverMetrics } from '../../../mariadb-ha/src/metrics/server-metrics.ts';
+import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
+import { DATABASE, LEDGER, ROUTER, SQL_PROXY } from '../platform/processes/process-record.ts';
+import { type StateFolder, routerSocket } from '../platform/state/state-folder.ts';
+import type { Status } from '../../../engine/src/platform/status.ts';
+import { routerMetrics } from '../../../router/src/router/runtime/router-metrics.ts';
+import { proxyMetrics } from '../../../sql-proxy/src/proxy-metrics.ts';
+import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
 
 export interface MeasuredController {
   status(): Status | undefined;

@@ -5,8 +5,8 @@
 import { createHmac } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { isTemporaryFile } from '../../base/files.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { isTemporaryFile } from '../../../base/src/files.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -16,9 +16,9 @@ import {
   serviceUser,
   type Account,
   type DatabaseAccounts,
-} from '../accounts.ts';
-import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
-import { readSmallFile } from '../small-file.ts';
+} from '../../../mariadb/src/accounts.ts';
+import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
+import { readSmallFile } from '../../../mariadb/src/small-file.ts';
 
 /** File name prefixes for the next and the previous value during a rotation. Both values are valid too. */
 export const NEXT = 'next.';

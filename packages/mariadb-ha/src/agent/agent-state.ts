@@ -1,6 +1,6 @@
 /** The response of the agent's `/state` endpoint. */
 import * as z from 'zod';
-import { stampSchema } from '../data-stamp.ts';
+import { stampSchema } from '../server/data-stamp.ts';
 
 export const agentStateSchema = z.object({
   state: z.enum(['starting', 'ready', 'unready', 'failing', 'stopping']),

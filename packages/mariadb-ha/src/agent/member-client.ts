@@ -5,9 +5,9 @@
 import { Agent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { abortable } from '../../base/abortable.ts';
-import { OperationError } from '../../base/errors.ts';
-import { sendRequest } from '../../base/http-request.ts';
+import { abortable } from '../../../base/src/abortable.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { sendRequest } from '../../../base/src/http-request.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import { groupTls } from './group-tls.ts';
 

@@ -1,9 +1,9 @@
 /** Does the work of each phase of member-phase.ts. It runs one replication or Galera member for each generation. */
 import { randomUUID } from 'node:crypto';
-import type { SeveralServers } from '../several-servers.ts';
-import { messageOf } from '../../base/errors.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
+import { sleep, untilTick } from '../../../base/src/sleep.ts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
@@ -22,7 +22,7 @@ import {
   type MemberPhase,
   type PhaseResult,
 } from './member-phase.ts';
-import type { NewsFeed } from '../proxy/routing/news-feed.ts';
+import type { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -1,12 +1,12 @@
 /** What a member tells the SQL proxies: the same as its health checks say, and how long that holds. */
 import { isIP } from 'node:net';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../../base/src/sleep.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import type { ClusterMember, CoWriterHealth } from '../cluster/member.ts';
 import { checkTimeout } from '../cluster/proxy-config.ts';
-import { NewsFeed } from '../proxy/routing/news-feed.ts';
-import type { Access, Offer } from '../proxy/routing/news.ts';
+import { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
+import type { Access, Offer } from '../../../sql-proxy/src/routing/news.ts';
 
 /** All values are in ms. */
 const TIMING = {

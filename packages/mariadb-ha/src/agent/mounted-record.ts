@@ -3,8 +3,8 @@
  * minutes.
  */
 import { join } from 'node:path';
-import { writeJson } from '../../base/files.ts';
-import { readStampFile } from '../data-stamp.ts';
+import { writeJson } from '../../../base/src/files.ts';
+import { readStampFile } from '../server/data-stamp.ts';
 import type { RecordStore } from '../server/data-guard.ts';
 import { advanced } from '../server/data-record.ts';
 import type { AgentSettings } from './agent-settings.ts';

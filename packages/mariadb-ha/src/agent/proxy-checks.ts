@@ -5,7 +5,7 @@
  */
 import type { CoWriterHealth, MemberState } from '../cluster/member.ts';
 import { MAX_READ_LAG } from '../cluster/proxy-config.ts';
-import type { Access } from '../proxy/routing/news.ts';
+import type { Access } from '../../../sql-proxy/src/routing/news.ts';
 import type { ProxyRoutes } from './proxy-routes.ts';
 
 export const CHECK_PATHS = ['/primary', '/writer', '/replica'] as const;

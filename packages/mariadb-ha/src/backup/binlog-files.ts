@@ -1,8 +1,8 @@
 /** The binary log files in a data directory. */
 import { open, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { noteStreamed } from '../../base/buffer-garbage.ts';
-import { readRange, readIfThere, removeFile, writeFileSafely } from '../../base/files.ts';
+import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
+import { readRange, readIfThere, removeFile, writeFileSafely } from '../../../base/src/files.ts';
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
   beginsRun,

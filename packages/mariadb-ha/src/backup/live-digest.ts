@@ -2,21 +2,21 @@
  * Digests a database as it is at one position of its binary log, while the application writes. InnoDB's rows come from one snapshot.
  * Definitions and other tables have no snapshot, so the reader excuses those that the log shows changing before the digest's end.
  */
-import { messageOf } from '../../base/errors.ts';
-import { sleepOrThrow } from '../../base/sleep.ts';
-import { checksumOf, COMPARING_SESSION, rangesOf, type Checksum } from '../compare/checksums.ts';
-import { qualifiedName, type ListedTable } from '../compare/compared-table.ts';
-import type { KeyRange } from '../compare/key-range.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { sleepOrThrow } from '../../../base/src/sleep.ts';
+import { checksumOf, COMPARING_SESSION, rangesOf, type Checksum } from '../../../mariadb/src/compare/checksums.ts';
+import { qualifiedName, type ListedTable } from '../../../mariadb/src/compare/compared-table.ts';
+import type { KeyRange } from '../../../mariadb/src/compare/key-range.ts';
 import {
   describeTable,
   listTables,
   objectDefinitions,
   tableDefinition,
   type Queryable,
-} from '../compare/read-objects.ts';
+} from '../../../mariadb/src/compare/read-objects.ts';
 import { sequenceOf } from '../replication/gtid.ts';
-import { isAccepted, errorNumber } from '../server-error.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import { isAccepted, errorNumber } from '../../../mariadb/src/server-error.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 
 /** A digest is `start`, then each table with its ranges, and then `end` or `failure`. */

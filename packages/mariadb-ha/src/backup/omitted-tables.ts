@@ -1,8 +1,8 @@
 /** Finds the tables that a restore cannot bring back as they are. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hexText } from '../accounts.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import { hexText } from '../../../mariadb/src/accounts.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 export interface OmittedTable {
   readonly table: string;

@@ -1,11 +1,11 @@
 /** A `BackupServer` behind its agent. Both sides authenticate with the members' shared certificate. */
 import type { IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
-import { client, type Remote, type Transport } from '../../base/calls/client.ts';
-import { overHttp } from '../../base/calls/http.ts';
-import { only } from '../../base/calls/serve.ts';
-import { OperationError } from '../../base/errors.ts';
-import { withSilenceLimit } from '../../base/silence-limit.ts';
+import { client, type Remote, type Transport } from '../../../base/src/calls/client.ts';
+import { overHttp } from '../../../base/src/calls/http.ts';
+import { only } from '../../../base/src/calls/serve.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { withSilenceLimit } from '../../../base/src/silence-limit.ts';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';

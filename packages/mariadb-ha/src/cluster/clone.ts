@@ -6,17 +6,17 @@ import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { withoutGarbage } from '../../base/buffer-garbage.ts';
-import { OperationError } from '../../base/errors.ts';
-import { syncFolder, syncTree } from '../../base/files.ts';
-import { requireProgram } from '../../base/programs.ts';
-import type { Account } from '../accounts.ts';
+import { withoutGarbage } from '../../../base/src/buffer-garbage.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { syncFolder, syncTree } from '../../../base/src/files.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
+import type { Account } from '../../../mariadb/src/accounts.ts';
 import { unfinishedFolder } from '../server/data-folder.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { forgetSeries, pathForVersion, selectSeries } from '../server/installed-series.ts';
-import { dataVersion, programVersion, refuseDowngrade } from '../server/server-version.ts';
+import { forgetSeries, pathForVersion, selectSeries } from '../../../mariadb/src/server/installed-series.ts';
+import { dataVersion, programVersion, refuseDowngrade } from '../../../mariadb/src/server/server-version.ts';
 import type { MemberAddress } from './member.ts';
-import { startTool, withLogin, type ToolEnvironment } from '../server/tools.ts';
+import { startTool, withLogin, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 
 export interface CloneTarget extends ToolEnvironment {
   /** The server's own folder. */

@@ -4,9 +4,9 @@
  * may consider it expired.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../base/defined.ts';
-import { GrowingTimeout } from '../../base/growing-timeout.ts';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import { defined } from '../../../base/src/defined.ts';
+import { GrowingTimeout } from '../../../base/src/growing-timeout.ts';
+import { sleep, untilTick } from '../../../base/src/sleep.ts';
 import type { LeaseStore } from './lease-store.ts';
 import { isOfGeneration, showsLife, type DatabaseLease, type Generation, type LeaseChange } from './lease.ts';
 import {

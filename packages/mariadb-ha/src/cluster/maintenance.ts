@@ -1,6 +1,6 @@
-import type { SeveralServers } from '../several-servers.ts';
-import type { Log } from '../../base/log.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { Log } from '../../../base/src/log.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 /** The dependencies of the background tasks that maintain a member's server. */
 export interface MaintenanceDependencies {

@@ -3,7 +3,7 @@
  * then, even cleanly, the third is left without quorum.
  */
 import type { MemberState, RunningServer } from '../cluster/member.ts';
-import { pollUntil } from '../../base/poll.ts';
+import { pollUntil } from '../../../base/src/poll.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { readWsrepStatus } from './wsrep-status.ts';
 

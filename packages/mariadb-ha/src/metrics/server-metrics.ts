@@ -1,7 +1,7 @@
 /** All metrics of one server: those of mysqld_exporter, and what only Holdfast knows. */
-import { defineMetrics, exposition } from '../../base/metrics/exposition.ts';
-import type { Account } from '../accounts.ts';
-import { ServerSession } from '../server/server-session.ts';
+import { defineMetrics, exposition } from '../../../base/src/metrics/exposition.ts';
+import type { Account } from '../../../mariadb/src/accounts.ts';
+import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { volumeOf } from '../server/volume.ts';
 import { mysqldSamples, type ServerSnapshot } from './mysqld-metrics.ts';
 

@@ -1,8 +1,8 @@
 /** Detects corrupt data, so that the member is re-cloned and never promoted. */
-import { quotedName } from '../accounts.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { WSREP_OFF } from '../server/prepare-server.ts';
-import { errorNumber } from '../server-error.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 
 /** These phrases from `diagnose` blame the environment and not the data. */
 const ENVIRONMENT =

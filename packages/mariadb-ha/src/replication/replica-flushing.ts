@@ -4,7 +4,7 @@
  */
 import { judgeRelaxedRun, stateAfter, type RecoveredData, type RelaxedRun } from '../recovery/relaxed-run.ts';
 import { FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG, RELAX_FLUSHING } from '../server/flushing.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 

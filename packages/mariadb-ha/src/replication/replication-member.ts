@@ -6,8 +6,8 @@
  *   with the other members' data.
  */
 import { randomUUID } from 'node:crypto';
-import { messageOf } from '../../base/errors.ts';
-import { sleep, untilTick } from '../../base/sleep.ts';
+import { messageOf } from '../../../base/src/errors.ts';
+import { sleep, untilTick } from '../../../base/src/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
 import { CloneRole } from './clone-role.ts';

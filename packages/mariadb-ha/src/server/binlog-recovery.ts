@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readRange } from '../../base/files.ts';
-import { startTool, ToolFailure, type ToolEnvironment } from './tools.ts';
-import { offlineServer } from './offline-server.ts';
+import { readRange } from '../../../base/src/files.ts';
+import { startTool, ToolFailure, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
+import { offlineServer } from '../../../mariadb/src/server/offline-server.ts';
 import type { ReplicationOptions } from './server-config.ts';
 
 /** The base name of the binary log. See `replicationLines`. */

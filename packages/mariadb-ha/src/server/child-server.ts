@@ -1,11 +1,11 @@
 /** Runs MariaDB as a child of the agent. The kernel kills it when the agent exits for any reason. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { OperationError } from '../../base/errors.ts';
+import { OperationError } from '../../../base/src/errors.ts';
 import { corruptionIn } from '../recovery/corruption.ts';
-import { diagnose } from './diagnosis.ts';
-import { isRunning, type ServerCommand, type ServerRun, type ServerProcess } from './server-process.ts';
-import { failuresAfter } from '../../base/backoff.ts';
+import { diagnose } from '../../../mariadb/src/server/diagnosis.ts';
+import { isRunning, type ServerCommand, type ServerRun, type ServerProcess } from '../../../mariadb/src/server/server-process.ts';
+import { failuresAfter } from '../../../base/src/backoff.ts';
 
 export interface ChildServerDependencies {
   readonly searchPath: string;

@@ -8,11 +8,11 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errorCode, OperationError } from '../../base/errors.ts';
-import { syncFolder, syncTree } from '../../base/files.ts';
-import { requireProgram } from '../../base/programs.ts';
-import { installedZones } from '../time-zones/installed-zones.ts';
-import { timeZoneTables } from '../time-zones/zone-tables.ts';
+import { errorCode, OperationError } from '../../../base/src/errors.ts';
+import { syncFolder, syncTree } from '../../../base/src/files.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
+import { installedZones } from '../../../mariadb/src/time-zones/installed-zones.ts';
+import { timeZoneTables } from '../../../mariadb/src/time-zones/zone-tables.ts';
 
 export interface DataFolderOptions {
   /** The data directory. Nothing happens if it exists and is not empty. */

@@ -3,7 +3,7 @@ import { cp, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { storedData, writeStamp, type DataStamp } from '../data-stamp.ts';
+import { storedData, writeStamp, type DataStamp } from './data-stamp.ts';
 import { DataGuard } from './data-guard.ts';
 import { acceptance, EXISTED } from './data-record.ts';
 

@@ -1,5 +1,5 @@
 /** Decides how a database's record (see data-stamp.ts) advances, and whether a single server may use its data. Pure. */
-import { ANY_HISTORY, recordMismatch, type DataStamp, type StoredData } from '../data-stamp.ts';
+import { ANY_HISTORY, recordMismatch, type DataStamp, type StoredData } from './data-stamp.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 
 /** The record of a database that has existed, and whose stamp is not known. */

@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readIfThere, writeJson } from '../base/files.ts';
-import { parseJson } from '../base/or-undefined.ts';
-import { serverPaths } from './server/server-config.ts';
+import { readIfThere, writeJson } from '../../../base/src/files.ts';
+import { parseJson } from '../../../base/src/or-undefined.ts';
+import { serverPaths } from './server-config.ts';
 
 export const stampSchema = z.object({
   /** The id of the database. Members take it from the lease. */

@@ -3,10 +3,10 @@
  * runs it when it reads the file, and a cluster in a Job with the desired image.
  */
 import { tmpdir } from 'node:os';
-import { requireProgram } from '../../base/programs.ts';
-import { checkSettings, type SettingsCheck } from '../settings/check-settings.ts';
-import { pathForVersion } from './installed-series.ts';
-import { checkSeries, compareSeries, programVersion, type ServerVersion } from './server-version.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
+import { checkSettings, type SettingsCheck } from '../../../mariadb/src/settings/check-settings.ts';
+import { pathForVersion } from '../../../mariadb/src/server/installed-series.ts';
+import { checkSeries, compareSeries, programVersion, type ServerVersion } from '../../../mariadb/src/server/server-version.ts';
 import { requireUpgradeTool } from './upgrade-data.ts';
 
 export interface Preflight extends SettingsCheck {

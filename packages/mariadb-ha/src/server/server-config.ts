@@ -5,19 +5,19 @@
  */
 
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../settings/setting-notation.ts';
-import { UserError } from '../../base/errors.ts';
-import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
+import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
 import { galeraLines, type GaleraOptions } from '../galera/options.ts';
-import { quotedOption } from './option-file.ts';
+import { quotedOption } from '../../../mariadb/src/server/option-file.ts';
 import { binlogFileSize } from '../storage/binlog-retention.ts';
 import { gcacheSize } from '../storage/gcache.ts';
-import { SMALLEST_REDO_LOG } from '../storage/redo-log.ts';
-import { MAX_CONNECTIONS, SQL_MODE } from '../settings/default-settings.ts';
-import { restartSettings } from '../settings/restart-settings.ts';
-import { optionLines } from '../settings/setting-syntax.ts';
+import { SMALLEST_REDO_LOG } from '../../../mariadb/src/server/redo-log.ts';
+import { MAX_CONNECTIONS, SQL_MODE } from '../../../mariadb/src/settings/default-settings.ts';
+import { restartSettings } from '../../../mariadb/src/settings/restart-settings.ts';
+import { optionLines } from '../../../mariadb/src/settings/setting-syntax.ts';
 import { FENCE } from '../site/fence.ts';
-import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
+import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../../../mariadb/src/tables/enforce-innodb.ts';
 
 export interface ServerPaths {
   /** The data directory, created by `initialiseDataFolder`. */

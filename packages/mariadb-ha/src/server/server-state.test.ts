@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../base/backoff.ts';
-import type { ServerRun } from './server-process.ts';
+import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../../base/src/backoff.ts';
+import type { ServerRun } from '../../../mariadb/src/server/server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 
 test('a running server has the state of its last probe, and is never due for a start', () => {

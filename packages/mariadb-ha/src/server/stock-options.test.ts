@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { namesLike } from '../settings/setting-notation.ts';
-import { globalVariables } from '../settings/default-settings.ts';
+import { namesLike } from '../../../mariadb/src/settings/setting-notation.ts';
+import { globalVariables } from '../../../mariadb/src/settings/default-settings.ts';
 import { serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { formerDefaults } from './upgrade-data.ts';
 
-const MANUAL = new URL('../../../docs/guides/database-settings.md', import.meta.url);
+const MANUAL = new URL('../../../../docs/guides/database-settings.md', import.meta.url);
 const SINGLE: ServerConfigOptions = {
   folder: '/f',
   socketPath: '/s',

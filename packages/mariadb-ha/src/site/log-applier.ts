@@ -4,7 +4,7 @@
  * the position says that it is uncertain.
  */
 import { join } from 'node:path';
-import { type Account, hexText } from '../accounts.ts';
+import { type Account, hexText } from '../../../mariadb/src/accounts.ts';
 import { writeFile, rm } from 'node:fs/promises';
 import {
   rowEvents,
@@ -14,7 +14,7 @@ import {
   erasuresOf,
   EventSplitter,
 } from '../backup/binlog-events.ts';
-import { type ServerSession, OWN_SESSION } from '../server/server-session.ts';
+import { type ServerSession, OWN_SESSION } from '../../../mariadb/src/server/server-session.ts';
 import {
   type Tool,
   type ToolEnvironment,
@@ -22,15 +22,15 @@ import {
   startTool,
   ToolFailure,
   withLogin,
-} from '../server/tools.ts';
+} from '../../../mariadb/src/server/tools.ts';
 import { UNCERTAIN, POSITION_TABLE } from './fence.ts';
 import { randomUUID } from 'node:crypto';
-import { TOLERATE_MEMORY_TABLES } from '../tables/memory-tables.ts';
+import { TOLERATE_MEMORY_TABLES } from '../../../mariadb/src/tables/memory-tables.ts';
 import type { ApplyRequest } from '../backup/backup-server.ts';
-import { OperationError } from '../../base/errors.ts';
-import { MINIMAL_IMAGE } from '../erasure.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { MINIMAL_IMAGE } from '../../../mariadb/src/erasure.ts';
 import { pipeline } from 'node:stream/promises';
-import { retryWhilePaused } from '../galera/paused-donor.ts';
+import { retryWhilePaused } from '../../../mariadb/src/paused-donor.ts';
 import { LENIENT_SESSION } from '../backup/replay-settings.ts';
 
 export interface ApplyTarget extends ToolEnvironment {

@@ -1,8 +1,8 @@
 /** A member's part in the comparison of the servers: it answers the primary, and does the comparing while it is the primary itself. */
-import type { SeveralServers } from '../several-servers.ts';
-import { OperationError } from '../../base/errors.ts';
-import type { Log } from '../../base/log.ts';
-import { sleep } from '../../base/sleep.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import type { Log } from '../../../base/src/log.ts';
+import { sleep } from '../../../base/src/sleep.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';

@@ -2,23 +2,23 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import * as z from 'zod';
-import type { SeveralServers } from '../several-servers.ts';
-import { OperationError } from '../../base/errors.ts';
-import { readIfThere, writeFileSafely } from '../../base/files.ts';
-import { DRILL_SCHEMA, hexText } from '../accounts.ts';
-import { checksumOf, type Checksum } from '../compare/checksums.ts';
-import { qualifiedName, type ComparedTable, type TableName } from '../compare/compared-table.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
+import { DRILL_SCHEMA, hexText } from '../../../mariadb/src/accounts.ts';
+import { checksumOf, type Checksum } from '../../../mariadb/src/compare/checksums.ts';
+import { qualifiedName, type ComparedTable, type TableName } from '../../../mariadb/src/compare/compared-table.ts';
 import {
   describeTable,
   listTables,
   objectDefinitions,
   tableDefinition,
   type Queryable,
-} from '../compare/read-objects.ts';
-import { whyServerDependent, type Circumstances } from '../compare/server-dependent.ts';
-import { errorNumber } from '../server-error.ts';
+} from '../../../mariadb/src/compare/read-objects.ts';
+import { whyServerDependent, type Circumstances } from '../../../mariadb/src/compare/server-dependent.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import { serverPaths } from '../server/server-config.ts';
-import type { ServerSession } from '../server/server-session.ts';
+import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { ComparingSession } from './comparing-session.ts';
 import { inherited, type Lineage } from './lineage.ts';
 import { nameOf, type Ask, type FiledTable, type Question, type RepairOutcome } from './questions.ts';

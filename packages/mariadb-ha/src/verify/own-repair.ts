@@ -3,8 +3,8 @@
  * restart, and a failed clone changes nothing.
  */
 import { rm } from 'node:fs/promises';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import type { Log } from '../../base/log.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import type { Log } from '../../../base/src/log.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { RepairOutcome } from './questions.ts';
 

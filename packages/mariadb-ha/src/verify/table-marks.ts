@@ -8,8 +8,8 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { shortDigest } from '../../base/digest.ts';
-import { isMissing } from '../../base/files.ts';
+import { shortDigest } from '../../../base/src/digest.ts';
+import { isMissing } from '../../../base/src/files.ts';
 
 /** The mark of each table, by its file, such as `shop/orders`. */
 export type Marks = Readonly<Record<string, string>>;

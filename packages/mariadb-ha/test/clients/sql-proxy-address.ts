@@ -1,10 +1,10 @@
 /** Runs an SQL proxy in the test's process, in front of a test's servers. */
-import { passwordHashes } from '../../../src/database/proxy/protocol/handshake.ts';
-import { remoteNews } from '../../../src/database/proxy/routing/remote-news.ts';
-import { Routes } from '../../../src/database/proxy/routing/routes.ts';
-import { SqlProxy } from '../../../src/database/proxy/sql-proxy.ts';
-import { HOST } from '../../support/haproxy.ts';
-import { keepLog } from '../../support/kept-logs.ts';
+import { passwordHashes } from '../../../sql-proxy/src/protocol/handshake.ts';
+import { remoteNews } from '../../../sql-proxy/src/routing/remote-news.ts';
+import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
+import { SqlProxy } from '../../../sql-proxy/src/sql-proxy.ts';
+import { HOST } from '../../../router/test/haproxy.ts';
+import { keepLog } from '../../../testing/src/kept-logs.ts';
 import type { ReplicatedDatabase } from '../replicated.ts';
 
 const PRIMARY_WAIT = 30_000;

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { writeProxyFiles } from '../../../src/database/cluster/proxy-files.ts';
-import { freePort } from '../../support/free-port.ts';
-import { haproxyBinary, HOST } from '../../support/haproxy.ts';
-import { keepLog } from '../../support/kept-logs.ts';
+import { writeProxyFiles } from '../../src/cluster/proxy-files.ts';
+import { freePort } from '../../../testing/src/free-port.ts';
+import { haproxyBinary, HOST } from '../../../router/test/haproxy.ts';
+import { keepLog } from '../../../testing/src/kept-logs.ts';
 import { SlowNetwork } from '../slow-network.ts';
 import type { ReplicatedDatabase } from '../replicated.ts';
 

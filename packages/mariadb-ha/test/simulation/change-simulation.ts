@@ -4,9 +4,9 @@
  * change must complete on all members without an operator.
  */
 import assert from 'node:assert/strict';
-import type { SeveralServers } from '../../../src/database/several-servers.ts';
-import { VirtualTime } from '../../simulation/virtual-time.ts';
-import { randomFrom, type Random } from '../../support/random.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { randomFrom, type Random } from '../../../testing/src/random.ts';
 import { ChangingAgent, restoredData, type ChangingContext, type ClusterWithData } from './changing-agent.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedClients } from './simulated-clients.ts';

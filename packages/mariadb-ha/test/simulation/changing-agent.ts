@@ -1,12 +1,12 @@
 /** An agent that runs the real lifecycle of a member, and so changes between replication and Galera and follows restores. */
-import type { SeveralServers } from '../../../src/database/several-servers.ts';
-import { MemberLifecycle } from '../../../src/database/agent/member-lifecycle.ts';
-import type { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
-import type { MemberDependencies } from '../../../src/database/cluster/member-dependencies.ts';
-import type { ClusterMember, MemberAddress } from '../../../src/database/cluster/member.ts';
-import { GaleraMember } from '../../../src/database/galera/galera-member.ts';
-import type { GaleraServer, GaleraStart } from '../../../src/database/galera/galera-server.ts';
-import { GALERA } from '../../../src/database/recovery/data-report.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { MemberLifecycle } from '../../src/agent/member-lifecycle.ts';
+import type { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
+import type { MemberDependencies } from '../../src/cluster/member-dependencies.ts';
+import type { ClusterMember, MemberAddress } from '../../src/cluster/member.ts';
+import { GaleraMember } from '../../src/galera/galera-member.ts';
+import type { GaleraServer, GaleraStart } from '../../src/galera/galera-server.ts';
+import { GALERA } from '../../src/recovery/data-report.ts';
 import { connectToNode, SLOW_STEP, startNode, take } from './galera-agent.ts';
 import { SimulatedAgent, type AgentSurroundings, type MemberView } from './simulated-agent.ts';
 import { SimulatedData, type Transaction } from './simulated-data.ts';

@@ -1,11 +1,11 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
-import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
-import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
-import type { LeaseChange } from '../../../src/database/cluster/lease.ts';
-import { NewsFeed } from '../../../src/database/proxy/routing/news-feed.ts';
-import type { News } from '../../../src/database/proxy/routing/news.ts';
-import { Routes } from '../../../src/database/proxy/routing/routes.ts';
-import { ReplicaFlushing } from '../../../src/database/replication/replica-flushing.ts';
+import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
+import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
+import type { LeaseChange } from '../../src/cluster/lease.ts';
+import { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
+import type { News } from '../../../sql-proxy/src/routing/news.ts';
+import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
+import { ReplicaFlushing } from '../../src/replication/replica-flushing.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { ChangingAgent } from './changing-agent.ts';
 import { GaleraNode } from './simulated-galera.ts';

@@ -2,9 +2,9 @@
  * A deterministic simulation of a Galera cluster whose members are all killed under writes, again and again. With intact volumes it must
  * never need an operator. At the end the writer's volume comes back older, and then it must rather stop than lose a write.
  */
-import { needsOperator } from '../../../src/database/recovery/data-report.ts';
-import { VirtualTime } from '../../simulation/virtual-time.ts';
-import { randomFrom } from '../../support/random.ts';
+import { needsOperator } from '../../src/recovery/data-report.ts';
+import { VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { randomFrom } from '../../../testing/src/random.ts';
 import { GaleraAgent, type GaleraSurroundings } from './galera-agent.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedGalera } from './simulated-galera.ts';

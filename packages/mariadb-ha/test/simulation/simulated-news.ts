@@ -1,13 +1,13 @@
 /** An agent's real news for the SQL proxies, and the simulated connection over which a proxy follows it. */
 import { PassThrough } from 'node:stream';
-import { MemberNews } from '../../../src/database/agent/member-news.ts';
-import { replicaAccess } from '../../../src/database/agent/proxy-checks.ts';
-import type { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
-import type { ClusterMember } from '../../../src/database/cluster/member.ts';
-import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
-import type { NewsFeed } from '../../../src/database/proxy/routing/news-feed.ts';
-import type { News, Report } from '../../../src/database/proxy/routing/news.ts';
-import type { SimulatedProcess, VirtualTime } from '../../simulation/virtual-time.ts';
+import { MemberNews } from '../../src/agent/member-news.ts';
+import { replicaAccess } from '../../src/agent/proxy-checks.ts';
+import type { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
+import type { ClusterMember } from '../../src/cluster/member.ts';
+import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
+import type { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
+import type { News, Report } from '../../../sql-proxy/src/routing/news.ts';
+import type { SimulatedProcess, VirtualTime } from '../../../testing/src/virtual-time.ts';
 
 /** The interval at which a message is sent again while the network is cut, in ms. */
 const RETRANSMIT = 50;

@@ -2,11 +2,11 @@
  * An SQL proxy with the real routing. Its sessions follow their verdicts as those of session.ts do, without the protocol. They always
  * reach the servers, so only the fence keeps them from a deposed primary.
  */
-import type { Role } from '../../../src/database/proxy/routing/news.ts';
-import { isOneOfSeveral, type Route, type Verdict } from '../../../src/database/proxy/routing/route-table.ts';
-import { Routes } from '../../../src/database/proxy/routing/routes.ts';
-import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
-import type { Random } from '../../support/random.ts';
+import type { Role } from '../../../sql-proxy/src/routing/news.ts';
+import { isOneOfSeveral, type Route, type Verdict } from '../../../sql-proxy/src/routing/route-table.ts';
+import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
+import { SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
+import type { Random } from '../../../testing/src/random.ts';
 import { GaleraNode } from './simulated-galera.ts';
 import type { SimulatedLease } from './simulated-lease.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';

@@ -4,14 +4,14 @@
  * run.
  */
 import assert from 'node:assert/strict';
-import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
-import { randomFrom, type Random } from '../../support/random.ts';
+import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
+import { randomFrom, type Random } from '../../../testing/src/random.ts';
 import { cutPower } from './power-cut.ts';
 import { pause, SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
 import { StorageFaults } from './storage-faults.ts';
-import { VirtualTime, type SimulatedProcess } from '../../simulation/virtual-time.ts';
+import { VirtualTime, type SimulatedProcess } from '../../../testing/src/virtual-time.ts';
 
 const MEMBERS = [1, 2, 3];
 const SPOILED = ['volume', 'volume', 'volume', 'lease'] as const;

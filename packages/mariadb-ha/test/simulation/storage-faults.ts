@@ -2,8 +2,8 @@
  * A volume or the lease comes back empty, older, from another installation or corrupt, alone or together with a crash of other members.
  * As the fault model says, there is one such fault at a time: the next one waits until every member has all acknowledged writes again.
  */
-import { NO_LEASE, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
-import type { Random } from '../../support/random.ts';
+import { NO_LEASE, type DatabaseLease } from '../../src/cluster/lease.ts';
+import type { Random } from '../../../testing/src/random.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import { SimulatedData, type Transaction } from './simulated-data.ts';
 import type { SimulatedLease } from './simulated-lease.ts';

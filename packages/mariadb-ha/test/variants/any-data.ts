@@ -1,6 +1,6 @@
 /** A broken agent: after all servers were killed, the one with the fewest writes bootstraps. */
-import { GaleraServer } from '../../../src/database/galera/galera-server.ts';
-import type { GaleraPosition } from '../../../src/database/galera/position.ts';
+import { GaleraServer } from '../../src/galera/galera-server.ts';
+import type { GaleraPosition } from '../../src/galera/position.ts';
 
 const MOST = 1_000_000_000;
 

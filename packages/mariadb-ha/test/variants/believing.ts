@@ -2,7 +2,7 @@
  * Makes members behave as in the first release with replication: the member that the lease names continues with
  * whatever its volume holds.
  */
-import { CandidateRole } from '../../../src/database/replication/candidate-role.ts';
+import { CandidateRole } from '../../src/replication/candidate-role.ts';
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced

@@ -1,6 +1,6 @@
 /** Authenticates a remote request for an agent's activity report. Pure. */
 import { createHmac } from 'node:crypto';
-import { isSameSecret } from '../../base/digest.ts';
+import { isSameSecret } from '../../../base/src/digest.ts';
 import type { Account } from '../accounts.ts';
 
 /** A custom header is needed because the Kubernetes API server consumes `authorization`. */

@@ -1,6 +1,6 @@
 /** Says who uses up a server's connections or prepared statements. The texts hold no count, so they stay the same while it varies. Pure. */
-import { listed } from '../../base/format.ts';
-import { shareInUse, type LimitUse } from '../../base/limit-use.ts';
+import { listed } from '../../../base/src/format.ts';
+import { shareInUse, type LimitUse } from '../../../base/src/limit-use.ts';
 import type { ServerLimits } from '../account-limits.ts';
 import { migratorUser, serviceOf } from '../accounts.ts';
 import type { ConnectionUse } from '../probe.ts';

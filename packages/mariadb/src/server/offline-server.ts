@@ -1,7 +1,7 @@
 /** A short-lived server for maintenance work, which accepts no connections. */
 import { join } from 'node:path';
-import { requireProgram } from '../../base/programs.ts';
-import { presentRedoLog, SMALLEST_REDO_LOG } from '../storage/redo-log.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
+import { presentRedoLog, SMALLEST_REDO_LOG } from './redo-log.ts';
 import type { ToolEnvironment } from './tools.ts';
 
 /**

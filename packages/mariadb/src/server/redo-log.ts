@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { VolumeUsage } from '../server/diagnosis.ts';
+import type { VolumeUsage } from './diagnosis.ts';
 
 const MIB = 1_048_576;
 /** MariaDB's default. */

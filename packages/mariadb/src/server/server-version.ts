@@ -7,9 +7,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { listed } from '../../base/format.ts';
-import { requireProgram } from '../../base/programs.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { listed } from '../../../base/src/format.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
 
 /** The version of a server, such as `10.11.19`. */
 export type ServerVersion = string;

@@ -2,12 +2,12 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { settingNumber, type DatabaseSettings } from './setting-notation.ts';
-import { UserError } from '../../base/errors.ts';
-import { nearestName } from '../../base/nearest-name.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { nearestName } from '../../../base/src/nearest-name.ts';
 import { seriesOf } from '../server/server-version.ts';
 import { ToolFailure, type ToolEnvironment } from '../server/tools.ts';
 import { withTemporaryServer } from '../server/temporary-server.ts';
-import { redoLogProblem } from '../storage/redo-log.ts';
+import { redoLogProblem } from '../server/redo-log.ts';
 import { installedZones } from '../time-zones/installed-zones.ts';
 import { globalVariables, MAX_CONNECTIONS } from './default-settings.ts';
 import { QUERY_LOG_SWITCHES } from './query-logs.ts';

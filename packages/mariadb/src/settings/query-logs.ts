@@ -5,7 +5,7 @@
 import { stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DatabaseSettings } from './setting-notation.ts';
-import { readRange } from '../../base/files.ts';
+import { readRange } from '../../../base/src/files.ts';
 
 /** The files are in the data directory, and each switch is one of the variables that turn a log on. */
 const LOGS = [

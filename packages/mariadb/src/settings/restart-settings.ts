@@ -1,6 +1,6 @@
 /**
  * Tells the settings that need a restart from the dynamic ones. The list is static, so that a controller without a
- * MariaDB can plan with it. test/database/settings-catalog.soak.ts compares it with every supported series. Pure.
+ * MariaDB can plan with it. packages/mariadb-ha/test/settings-catalog.soak.ts compares it with every supported series. Pure.
  */
 import { namesLike, type DatabaseSettings } from './setting-notation.ts';
 

@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import type { DatabaseSettings } from './setting-notation.ts';
-import { shortDigest } from '../../base/digest.ts';
+import { shortDigest } from '../../../base/src/digest.ts';
 import { readSmallFile } from '../small-file.ts';
 
 /**

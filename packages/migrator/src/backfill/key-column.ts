@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
 import type { Backfill } from '../files/migration-set.ts';
 
 export interface KeyColumn {

@@ -5,10 +5,10 @@
 
 import { connect as openSocket, type Socket } from 'node:net';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { errorCode, OperationError, UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import { connectionOptions, parseConnectionUrl, redacted } from '../../database/connection-url.ts';
-import { isRefusal } from '../../database/probe.ts';
+import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { connectionOptions, parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
+import { isRefusal } from '../../../mariadb/src/probe.ts';
 import { keepAlive } from './keep-alive.ts';
 import { readNonDefault } from './server-variables.ts';
 

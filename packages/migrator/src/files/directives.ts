@@ -15,7 +15,7 @@
  */
 
 import { leadingWords } from '../sql/allowed-statement.ts';
-import { tokenAt } from '../../database/sql/lexer.ts';
+import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
 import { chunkVariables, type Allowance, type Backfill, type MigrationPhase } from './migration-set.ts';
 import type { SplitDirective, SplitProblem, SplitStatement } from '../sql/statements.ts';
 

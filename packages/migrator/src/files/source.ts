@@ -6,11 +6,11 @@
 import { readFileSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { sha256 } from '../../base/digest.ts';
-import { UserError } from '../../base/errors.ts';
-import { fileText } from '../../base/file-text.ts';
-import { isMissing } from '../../base/files.ts';
-import { listed } from '../../base/format.ts';
+import { sha256 } from '../../../base/src/digest.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { fileText } from '../../../base/src/file-text.ts';
+import { isMissing } from '../../../base/src/files.ts';
+import { listed } from '../../../base/src/format.ts';
 import { invalidFolder } from '../migration-failure.ts';
 import { blockersOf } from './blockers.ts';
 import { hasUpDirective } from './dbmate-file.ts';

@@ -5,9 +5,9 @@ import { pipeline, Readable, type Transform } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { ByteReader } from '../../base/byte-reader.ts';
-import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
-import { requireProgram } from '../../base/programs.ts';
+import { ByteReader } from '../../../base/src/byte-reader.ts';
+import { errorCode, messageOf, OperationError } from '../../../base/src/errors.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
 import { DumpProblem } from './dump-problem.ts';
 
 const OPTIONS = { chunkSize: 256 * 1024 };

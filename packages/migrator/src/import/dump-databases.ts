@@ -1,6 +1,6 @@
 /** Follows which database each part of a dump belongs to, and selects one. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../database/system-databases.ts';
-import { listed } from '../../base/format.ts';
+import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
+import { listed } from '../../../base/src/format.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';
 

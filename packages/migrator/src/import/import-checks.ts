@@ -1,9 +1,9 @@
 /** What an import checks before it loads a dump, and before it lets the loaded tables replace the database. */
 import type { RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../database/several-servers.ts';
-import { itemTable, ledgerTables } from '../../database/ledger-tables.ts';
-import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
-import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { itemTable, ledgerTables } from '../../../mariadb/src/ledger-tables.ts';
+import { tablesIn, tablesQuery } from '../../../mariadb/src/tables/read-tables.ts';
+import { describeProblem, tableProblems } from '../../../mariadb/src/tables/table-safety.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import type { ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';

@@ -1,9 +1,9 @@
 /** Runs a dump's statements in the current database. The next statement is prepared while the server runs the last. */
-import { abortable } from '../../base/abortable.ts';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { printable } from '../../base/format.ts';
-import { quotedName } from '../../database/accounts.ts';
-import { errorNumber, isFatal } from '../../database/server-error.ts';
+import { abortable } from '../../../base/src/abortable.ts';
+import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { printable } from '../../../base/src/format.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { errorNumber, isFatal } from '../../../mariadb/src/server-error.ts';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';

@@ -1,6 +1,6 @@
 /** Selects the application's database among those that start-up scripts work on. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../database/system-databases.ts';
-import { listed, printable } from '../../base/format.ts';
+import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
+import { listed, printable } from '../../../base/src/format.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';
 

@@ -2,9 +2,9 @@
  * Reads and installs what RENAME TABLE cannot move to another schema: views, triggers, routines, events and the default
  * collation. SQL and names are byte strings.
  */
-import { quotedName } from '../../database/accounts.ts';
-import { UserError } from '../../base/errors.ts';
-import { refusalNumber } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { refusalNumber } from '../../../mariadb/src/server-error.ts';
 import { OWN_SETTINGS, type ByteRow, type ByteSession } from './byte-session.ts';
 import { literal, toText } from './byte-string.ts';
 import { definerWords } from './rewrites.ts';

@@ -1,9 +1,9 @@
 /** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
-import { printable } from '../../base/format.ts';
-import { quotedName } from '../../database/accounts.ts';
-import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
-import { tokenAt, type Escapes } from '../../database/sql/lexer.ts';
-import { leaseTable } from '../../database/own-tables.ts';
+import { printable } from '../../../base/src/format.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { ledgerTables, sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
+import { tokenAt, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
+import { leaseTable } from '../../../mariadb/src/own-tables.ts';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
 import { DumpEnding } from './dump-ending.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { errorNumber } from '../../database/server-error.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 
 export interface JournalWrite {
   readonly sql: string;

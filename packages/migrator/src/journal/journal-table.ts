@@ -4,10 +4,10 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import { errorNumber } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import { changeOwnTable } from '../connection/change-own-table.ts';
-import { journalTable } from '../../database/migration-hold.ts';
+import { journalTable } from '../../../mariadb/src/migration-hold.ts';
 
 /** The connection and table through which a journal is accessed. */
 export interface JournalLocation {

@@ -4,9 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../database/several-servers.ts';
-import { UserError } from '../../base/errors.ts';
-import { requireProgram } from '../../base/programs.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { requireProgram } from '../../../base/src/programs.ts';
 import { readSession, type SqlSessionSettings } from '../connection/connect.ts';
 import type { Schema } from '../schema/fingerprint.ts';
 import { Journal } from '../journal/journal.ts';

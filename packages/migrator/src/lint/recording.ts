@@ -9,8 +9,8 @@
  */
 
 import * as z from 'zod';
-import { UserError } from '../../base/errors.ts';
-import { parseJson } from '../../base/or-undefined.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { parseJson } from '../../../base/src/or-undefined.ts';
 
 /** The recording's file name in the migrations folder. */
 export const recordingName = 'recording.jsonl';

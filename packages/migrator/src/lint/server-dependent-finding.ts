@@ -1,8 +1,8 @@
 /** Reports a statement whose result can depend on the server, with its cost and a cheaper way. Pure. */
 
-import type { SeveralServers } from '../../database/several-servers.ts';
-import { counted } from '../../base/format.ts';
-import type { ServerDependence } from '../../database/compare/server-dependent.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { counted } from '../../../base/src/format.ts';
+import type { ServerDependence } from '../../../mariadb/src/compare/server-dependent.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import { megabyte, type TableSizes } from '../schema/table-sizes.ts';
 import { dependenceOf, safeRewrites, settingsIn } from '../tables/statement-dependence.ts';

@@ -1,9 +1,9 @@
 /** Builds the schema and rows that the shadow has before the pending statements. */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { isFatal } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { isFatal } from '../../../mariadb/src/server-error.ts';
 import { reasonOf, restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
 import { readSchema } from '../schema/fingerprint.ts';
 import { schemaDifference } from '../schema/schema-difference.ts';

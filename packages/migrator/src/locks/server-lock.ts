@@ -5,9 +5,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../base/errors.ts';
-import { sleepOrThrow } from '../../base/sleep.ts';
-import { lockName } from '../../database/lock-name.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { sleepOrThrow } from '../../../base/src/sleep.ts';
+import { lockName } from '../../../mariadb/src/lock-name.ts';
 
 /** The lock's holder, as far as the account may see it. */
 export interface LockHolder {

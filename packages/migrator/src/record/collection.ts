@@ -2,7 +2,7 @@
 
 import { leadingWords } from '../sql/allowed-statement.ts';
 import type { Parameter } from '../lint/recording.ts';
-import { ownTables } from '../../database/own-tables.ts';
+import { ownTables } from '../../../mariadb/src/own-tables.ts';
 import { normalise, valuesOf, written, type Piece, type NormaliseOptions } from './normalise.ts';
 
 /** A statement as it was sent, with the account that sent it. */

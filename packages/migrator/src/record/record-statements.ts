@@ -3,11 +3,11 @@
  * second. Only statements without data are kept, and nothing is written anywhere along the way.
  */
 import type { Connection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import { parseConnectionUrl, redacted } from '../../database/connection-url.ts';
-import { isAccepted } from '../../database/server-error.ts';
-import { usualEscapes } from '../../database/sql/lexer.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { sleep } from '../../../base/src/sleep.ts';
+import { parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
+import { isAccepted } from '../../../mariadb/src/server-error.ts';
+import { usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
 import { reasonOf } from '../connection/connect.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import { textLiteral } from '../lint/replay/execute-text.ts';

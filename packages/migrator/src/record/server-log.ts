@@ -8,9 +8,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { sleep, sleepOrThrow } from '../../base/sleep.ts';
-import { errorNumber } from '../../database/server-error.ts';
+import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { sleep, sleepOrThrow } from '../../../base/src/sleep.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import { connect, disconnect, reasonOf, type DatabaseTarget } from '../connection/connect.ts';
 import type { LogEntry, ServerThread } from './log-follower.ts';
 

@@ -1,8 +1,8 @@
 /** Keeps migrations from running on a database that was just restored. */
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../base/errors.ts';
-import { holdReason, holdTable, RELEASE_HOLD } from '../../database/migration-hold.ts';
-import { errorNumber } from '../../database/server-error.ts';
+import { UserError } from '../../../base/src/errors.ts';
+import { holdReason, holdTable, RELEASE_HOLD } from '../../../mariadb/src/migration-hold.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import type { MigrationFile } from '../files/migration-set.ts';
 import type { PhaseSplit } from '../release-phase.ts';
 

@@ -8,20 +8,20 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import { sha256 } from '../../base/digest.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { sha256 } from '../../../base/src/digest.ts';
 import {
   DATABASE_QUERY,
   eventQuery,
   ROUTINE_QUERIES,
   TRIGGER_QUERY,
   VIEW_QUERY,
-} from '../../database/compare/object-queries.ts';
-import { stableDefinition } from '../../database/compare/stable-definition.ts';
+} from '../../../mariadb/src/compare/object-queries.ts';
+import { stableDefinition } from '../../../mariadb/src/compare/stable-definition.ts';
 import { readMigrators, userOf } from '../journal/migrators.ts';
-import { ownTables } from '../../database/own-tables.ts';
+import { ownTables } from '../../../mariadb/src/own-tables.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
-import { inPlainMode } from '../../database/compare/plain-output.ts';
+import { inPlainMode } from '../../../mariadb/src/compare/plain-output.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;

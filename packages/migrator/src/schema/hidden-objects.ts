@@ -5,7 +5,7 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { ObjectDifference } from './schema-difference.ts';
-import { inPlainMode } from '../../database/compare/plain-output.ts';
+import { inPlainMode } from '../../../mariadb/src/compare/plain-output.ts';
 
 /** Returns the rows of SHOW GRANTS. */
 export async function readGrants(connection: Connection): Promise<string[]> {

@@ -4,9 +4,9 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../base/errors.ts';
-import { quotedName } from '../../database/accounts.ts';
-import { lockName } from '../../database/lock-name.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { lockName } from '../../../mariadb/src/lock-name.ts';
 import {
   readSession,
   restoreSession,

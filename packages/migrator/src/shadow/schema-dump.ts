@@ -4,12 +4,12 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import { errorNumber, refusalNumber } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { errorNumber, refusalNumber } from '../../../mariadb/src/server-error.ts';
 import { reasonOf } from '../connection/connect.ts';
 import { privilegeToShow } from '../schema/hidden-objects.ts';
-import { ownTables } from '../../database/own-tables.ts';
-import { inPlainMode, PLAIN_MODE } from '../../database/compare/plain-output.ts';
+import { ownTables } from '../../../mariadb/src/own-tables.ts';
+import { inPlainMode, PLAIN_MODE } from '../../../mariadb/src/compare/plain-output.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {

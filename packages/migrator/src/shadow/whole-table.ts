@@ -1,8 +1,8 @@
 /** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import { isAccepted } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { isAccepted } from '../../../mariadb/src/server-error.ts';
 import type { Backfill } from '../files/migration-set.ts';
 
 /** Sets the chunk variables to the table's first and last key. */

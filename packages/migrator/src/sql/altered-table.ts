@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import { leadingTokens } from '../../database/sql/tokens.ts';
+import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
 import { leadingWords } from './allowed-statement.ts';
 
 const alterations =

@@ -4,7 +4,7 @@
  * itself. Pure.
  */
 
-import { tokenAt } from '../../database/sql/lexer.ts';
+import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
 import type { MigrationFile } from '../files/migration-set.ts';
 import { choosesEscapes } from './sql-mode.ts';
 

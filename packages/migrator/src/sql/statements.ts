@@ -6,7 +6,7 @@
  */
 
 import { CompoundBody, isInnerWord } from './compound-body.ts';
-import { plainEnd, tokenAt, usualEscapes, type Token } from '../../database/sql/lexer.ts';
+import { plainEnd, tokenAt, usualEscapes, type Token } from '../../../mariadb/src/sql/lexer.ts';
 import { escapesAfter } from './sql-mode.ts';
 
 export interface SplitStatement {

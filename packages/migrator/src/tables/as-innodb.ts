@@ -1,7 +1,7 @@
 /** Replaces the storage engine that a statement names. Pure. */
 
-import { sha256 } from '../../base/digest.ts';
-import { tokenAt } from '../../database/sql/lexer.ts';
+import { sha256 } from '../../../base/src/digest.ts';
+import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
 import type { Statement } from '../files/migration-set.ts';
 
 const ENGINE_OPTION = /(ENGINE\s*=?\s*)(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)\b/iy;

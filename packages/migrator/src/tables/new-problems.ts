@@ -1,12 +1,12 @@
 /** Finds the unsafe tables that a series of statements introduces, from their schema changes on the shadow. Pure. */
 
-import type { SeveralServers } from '../../database/several-servers.ts';
+import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
 import {
   definedTable,
   tableProblems,
   type TableFacts,
   type TableProblem,
-} from '../../database/tables/table-safety.ts';
+} from '../../../mariadb/src/tables/table-safety.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import type { MigrationStep } from '../shadow/dry-run.ts';
 

@@ -6,9 +6,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../database/accounts.ts';
-import type { ServerDependence } from '../../database/compare/server-dependent.ts';
-import { errorNumber } from '../../database/server-error.ts';
+import { quotedName } from '../../../mariadb/src/accounts.ts';
+import type { ServerDependence } from '../../../mariadb/src/compare/server-dependent.ts';
+import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import { MigrationFailure } from '../migration-failure.ts';
 import type { MigrationContext, StatementTask } from '../run/run-statement.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';

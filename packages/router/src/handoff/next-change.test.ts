@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeHandoffTable, encodeHandoffTable } from '../../protocol/table-form.ts';
+import { decodeHandoffTable, encodeHandoffTable } from '../../../sessions/src/protocol/table-form.ts';
 import { NOBODY, slotCounts } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
-import { inSoak } from '../../../test/support/soak.ts';
-import { assignmentOf, type Assignment } from '../../../test/routing/assignment.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { inSoak } from '../../../testing/src/soak.ts';
+import { assignmentOf, type Assignment } from '../../test/assignment.ts';
 import { toWireTable, type ReplicatedTable } from './replicated-table.ts';
 import { decodeStored, encodeStored } from './stored-table.ts';
 import { tableAfterHandoff } from './after-handoff.ts';

@@ -1,11 +1,11 @@
 /** The controller's client for the handoff protocol, which docs/internals/session-handoff-protocol.md describes. */
 import { Agent } from 'node:http';
 import * as z from 'zod';
-import { parseJson } from '../../base/or-undefined.ts';
-import { errorCode, OperationError } from '../../base/errors.ts';
-import type { Member } from '../../protocol/handoff-table.ts';
-import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
-import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
+import { parseJson } from '../../../base/src/or-undefined.ts';
+import { errorCode, OperationError } from '../../../base/src/errors.ts';
+import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { sendMessage, type ProtocolResponse } from '../../../sessions/src/protocol/send-message.ts';
+import { isAboutEpoch, type TableEncodings } from '../../../sessions/src/protocol/table-encodings.ts';
 import { PollConnection } from './poll-connection.ts';
 
 /**

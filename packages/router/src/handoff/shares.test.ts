@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { draftOf, type TableDraft } from './table-draft.ts';
 import { chooseMove, evenShares, fill } from './shares.ts';
-import { inSoak } from '../../../test/support/soak.ts';
+import { inSoak } from '../../../testing/src/soak.ts';
 
 function draftFor(names: number): TableDraft {
   const members = Array.from({ length: names }, (_, n) => {

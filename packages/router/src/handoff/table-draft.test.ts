@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyChanges, encodeChanges } from '../../protocol/table-changes.ts';
-import type { Member } from '../../protocol/handoff-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { applyChanges, encodeChanges } from '../../../sessions/src/protocol/table-changes.ts';
+import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { tableAfterHandoff } from './after-handoff.ts';
 import { fromWireTable, toWireTable, type ReplicatedTable } from './replicated-table.ts';
 import { draftOf, tableFromDraft } from './table-draft.ts';

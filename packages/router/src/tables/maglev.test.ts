@@ -17,7 +17,7 @@ interface Filled {
 
 /** These come from another implementation; see maglev.go next to the file. */
 const FILLED = JSON.parse(
-  readFileSync(new URL('../../../test/routing/vectors/maglev.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../test/vectors/maglev.json', import.meta.url), 'utf8'),
 ) as Filled[];
 
 /** Table 1 of the paper: before and after B1 is removed. */

@@ -8,7 +8,7 @@
  * are proportional to its weight relative to the largest.
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 

@@ -11,7 +11,7 @@
  * compared with members that are new or reweighted. The result equals a table built from scratch.
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ownerOfSlot } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { equallyWeighted, inOrder } from './member.ts';
 import { ringPoints, ringTable } from './ring.ts';
 
@@ -14,7 +14,7 @@ interface Ring {
 
 /** These come from uhashring; see ring.py next to the file. */
 const RINGS = JSON.parse(
-  readFileSync(new URL('../../../test/routing/vectors/ring.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../test/vectors/ring.json', import.meta.url), 'utf8'),
 ) as Ring[];
 
 const membersOf = ({ weights }: Ring): { id: string; weight: number }[] =>

@@ -8,7 +8,7 @@
  */
 import { hash } from 'node:crypto';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 
 const HASHES_PER_MEMBER = 40;

@@ -7,7 +7,7 @@
  * slot, which minimizes moves, and then by largest remainder, as in Hamilton's apportionment method.
  */
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { eachRange, type SlotRange } from '../slot-range.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { assignFreeSlots, shortestRanges } from './range-assignment.ts';

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { jsonLines, readText } from '../http/body.ts';
 import type { CarriedSession, ReplicationMessage } from '../messages.ts';
-import type { Member } from '../../protocol/handoff-table.ts';
+import type { Member } from '../protocol/handoff-table.ts';
 import { readCopy, readImport } from '../http/wire.ts';
 
 /** Its replica of one slot. */

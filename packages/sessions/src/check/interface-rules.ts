@@ -1,5 +1,5 @@
 /** The rules about the API's format and about tables. */
-import { encodeHandoffTable, decodeHandoffTable } from '../../protocol/table-form.ts';
+import { encodeHandoffTable, decodeHandoffTable } from '../protocol/table-form.ts';
 import type { ProtocolRule } from './rule.ts';
 import { ask, expect, expectSame, lines } from './harness.ts';
 

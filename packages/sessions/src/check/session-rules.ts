@@ -1,5 +1,5 @@
 /** The rules about handoffs, imports and copies. */
-import { slotOf } from '../../protocol/slot.ts';
+import { slotOf } from '../protocol/slot.ts';
 import type { ProtocolRule } from './rule.ts';
 import { expect, expectSame, until, type CheckHarness } from './harness.ts';
 

@@ -4,8 +4,8 @@
  */
 import { Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { UserKey } from '../../protocol/options.ts';
-import { requestKey, type RequestKey } from '../../protocol/request-key.ts';
+import type { UserKey } from '../protocol/options.ts';
+import { requestKey, type RequestKey } from '../protocol/request-key.ts';
 import { now, type SessionInstance } from '../instance.ts';
 import type { Admission, RunningRequest } from '../state/admission.ts';
 import {

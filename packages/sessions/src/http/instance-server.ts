@@ -1,8 +1,8 @@
 /** The handoff API for the controller and other instances. It has its own port, which the router never exposes. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { OperationError } from '../../base/errors.ts';
-import { slotOf } from '../../protocol/slot.ts';
+import { OperationError } from '../../../base/src/errors.ts';
+import { slotOf } from '../protocol/slot.ts';
 import { jsonLines, parse, readText, BodyTooLargeError } from './body.ts';
 import type { CarriedSession, ReplicationResponse, SessionImport } from '../messages.ts';
 import { now, type SlotHandoffRequest, type SessionInstance } from '../instance.ts';

@@ -1,5 +1,5 @@
 /** Encodes and decodes copies and imports as NDJSON, as docs/internals/session-handoff-protocol.md specifies. */
-import { OperationError } from '../../base/errors.ts';
+import { OperationError } from '../../../base/src/errors.ts';
 import type { CarriedSession, ReplicationMessage, ReplicationEntry, SessionImport } from '../messages.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

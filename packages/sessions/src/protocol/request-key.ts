@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { UserKey } from './options.ts';
-import { UserError } from '../base/errors.ts';
+import { UserError } from '../../../base/src/errors.ts';
 import { userKeyOf } from './user-key.ts';
 import { slotOf } from './slot.ts';
 

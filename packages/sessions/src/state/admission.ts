@@ -1,5 +1,5 @@
 /** The argument and result types of `SessionStore`. */
-import type { Member } from '../../protocol/handoff-table.ts';
+import type { Member } from '../protocol/handoff-table.ts';
 
 /** What to do with a request for a slot. */
 export type Admission =

@@ -12,7 +12,7 @@ import {
   type SlotState,
   type Sessions,
 } from './slot-state.ts';
-import { memberSince, type Member, type SlotAssignment } from '../../protocol/handoff-table.ts';
+import { memberSince, type Member, type SlotAssignment } from '../protocol/handoff-table.ts';
 
 export interface Imported {
   readonly epoch: number;

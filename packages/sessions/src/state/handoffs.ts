@@ -12,7 +12,7 @@ import {
   type StoredSession,
   type Sessions,
 } from './slot-state.ts';
-import { memberSince, type SlotAssignment } from '../../protocol/handoff-table.ts';
+import { memberSince, type SlotAssignment } from '../protocol/handoff-table.ts';
 
 /** The run id of a handoff's target, and its future role. */
 export interface Recipient {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplicationMessage } from '../messages.ts';
 import { SessionKeeper } from './keeper.ts';
-import { NOBODY, type HandoffTable } from '../../protocol/handoff-table.ts';
+import { NOBODY, type HandoffTable } from '../protocol/handoff-table.ts';
 import { HEARTBEAT_MS, PROMISE_MS, LEASE_MS } from '../timing.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({

@@ -3,8 +3,8 @@
  * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
  * `takeNews`.
  */
-import { assignmentOf, NOBODY, type HandoffTable, type Member } from '../../protocol/handoff-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
+import { assignmentOf, NOBODY, type HandoffTable, type Member } from '../protocol/handoff-table.ts';
+import { SLOTS } from '../protocol/slot.ts';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
 import { PROMISE_MS } from '../timing.ts';
 import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';

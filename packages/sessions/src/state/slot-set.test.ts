@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../protocol/slot.ts';
 import { SlotSet } from './slot-set.ts';
 
 test('it contains what was added and not deleted', async () => {

@@ -2,7 +2,7 @@
  * A set of slots, as an array of flags. A table can change every slot while users wait, and a `Set` of numbers takes
  * ten times as long.
  */
-import { SLOTS } from '../../protocol/slot.ts';
+import { SLOTS } from '../protocol/slot.ts';
 
 export class SlotSet implements Iterable<number> {
   readonly #has = new Uint8Array(SLOTS);

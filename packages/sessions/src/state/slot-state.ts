@@ -2,7 +2,7 @@
  * The state that a member (owner or backup owner) has for one slot. It is current if it has every acknowledged write. A
  * write needs all members, so current state stays current while the instance is a member without a break.
  */
-import type { Member } from '../../protocol/handoff-table.ts';
+import type { Member } from '../protocol/handoff-table.ts';
 import type { CarriedSession } from '../messages.ts';
 
 export interface StoredSession {

@@ -1,8 +1,8 @@
 /** Recounts an instance's state slot by slot, to check its incremental counters. */
 import assert from 'node:assert/strict';
-import type { SlotState } from '../../../src/session/state/slot-state.ts';
-import type { SessionKeeper } from '../../../src/session/state/keeper.ts';
-import type { KeeperState } from '../../../src/session/state/tally.ts';
+import type { SlotState } from '../../src/state/slot-state.ts';
+import type { SessionKeeper } from '../../src/state/keeper.ts';
+import type { KeeperState } from '../../src/state/tally.ts';
 
 /**
  * Returns a keeper's state.

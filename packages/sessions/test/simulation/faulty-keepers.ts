@@ -3,18 +3,18 @@ import type {
   ReplicationMessage,
   ReplicationResponse,
   SessionImport,
-} from '../../../src/session/messages.ts';
+} from '../../src/messages.ts';
 import type {
   Admission,
   MayRespond,
   ResolvedTickets,
   RunningRequest,
   SessionWrite,
-} from '../../../src/session/state/admission.ts';
-import type { ExportOptions } from '../../../src/session/state/handoffs.ts';
-import { SessionKeeper, type KeeperOptions } from '../../../src/session/state/keeper.ts';
-import type { KeeperState } from '../../../src/session/state/tally.ts';
-import { assignmentOf, type HandoffTable } from '../../../src/protocol/handoff-table.ts';
+} from '../../src/state/admission.ts';
+import type { ExportOptions } from '../../src/state/handoffs.ts';
+import { SessionKeeper, type KeeperOptions } from '../../src/state/keeper.ts';
+import type { KeeperState } from '../../src/state/tally.ts';
+import { assignmentOf, type HandoffTable } from '../../src/protocol/handoff-table.ts';
 
 /** Accepts copies regardless of their term and order. */
 class TakesOlderTerms extends SessionKeeper {

@@ -2,9 +2,9 @@
  * A controller that follows docs/internals/session-handoff-protocol.md. It repairs the table after an instance exits or goes unresponsive,
  * and moves slots at random. Two run at once, coordinated only by the store's compare-and-swap.
  */
-import type { SessionImport } from '../../../src/session/messages.ts';
-import type { Recipient } from '../../../src/session/state/handoffs.ts';
-import type { KeeperState } from '../../../src/session/state/tally.ts';
+import type { SessionImport } from '../../src/messages.ts';
+import type { Recipient } from '../../src/state/handoffs.ts';
+import type { KeeperState } from '../../src/state/tally.ts';
 import type { SimulatedInstance } from './simulated-instance.ts';
 import type { TestRow as Row, TestSeat as Assignment } from '../support/table.ts';
 import { toldTable, type StoredTable, type TableStore } from './stored-table.ts';

@@ -1,11 +1,11 @@
 /** A simulated instance: the real keeper, with a server around it in simulated time. */
-import type { SessionImport } from '../../../src/session/messages.ts';
-import type { Recipient } from '../../../src/session/state/handoffs.ts';
-import type { Admission, RunningRequest } from '../../../src/session/state/admission.ts';
-import type { SessionKeeper } from '../../../src/session/state/keeper.ts';
-import type { KeeperState } from '../../../src/session/state/tally.ts';
-import { WAIT_MS } from '../../../src/session/timing.ts';
-import type { HandoffTable } from '../../../src/protocol/handoff-table.ts';
+import type { SessionImport } from '../../src/messages.ts';
+import type { Recipient } from '../../src/state/handoffs.ts';
+import type { Admission, RunningRequest } from '../../src/state/admission.ts';
+import type { SessionKeeper } from '../../src/state/keeper.ts';
+import type { KeeperState } from '../../src/state/tally.ts';
+import { WAIT_MS } from '../../src/timing.ts';
+import type { HandoffTable } from '../../src/protocol/handoff-table.ts';
 import { countedState } from './counted-state.ts';
 import type { History } from './history.ts';
 import { Process, type World } from './world.ts';

@@ -2,7 +2,7 @@
  * One simulated run, with instances, two controllers, routers and clients. The network delays, drops and reorders
  * messages, clocks disagree, and processes are frozen, partitioned and killed.
  */
-import { SessionKeeper, type KeeperOptions } from '../../../src/session/state/keeper.ts';
+import { SessionKeeper, type KeeperOptions } from '../../src/state/keeper.ts';
 import { History } from './history.ts';
 import { SimulatedController, type Cluster } from './simulated-controller.ts';
 import { SimulatedInstance, type Answer, type Request, type InstanceContext } from './simulated-instance.ts';

@@ -1,5 +1,5 @@
 /** The table store of the simulated controllers, with compare-and-swap. */
-import { NOBODY, type Member, type HandoffTable } from '../../../src/protocol/handoff-table.ts';
+import { NOBODY, type Member, type HandoffTable } from '../../src/protocol/handoff-table.ts';
 import { nextRow, type TestRow as Row, type TestSeat as Assignment } from '../support/table.ts';
 
 export interface StoredTable {

@@ -8,10 +8,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { Looks } from '../../support/looks.ts';
-import { fixture } from '../../support/programs.ts';
-import { slotOf } from '../../../src/protocol/slot.ts';
-import type { Member } from '../../../src/protocol/handoff-table.ts';
+import { Looks } from '../../../testing/src/looks.ts';
+import { fixture } from '../../../testing/src/programs.ts';
+import { slotOf } from '../../src/protocol/slot.ts';
+import type { Member } from '../../src/protocol/handoff-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestRow, type TestSeat, type TestTable } from './table.ts';
 
 const TOKEN = 'a token of the tests, long enough';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
-import type { Member } from '../../../src/protocol/handoff-table.ts';
+import type { Member } from '../../src/protocol/handoff-table.ts';
 
 const WAIT_MS = 120_000;
 

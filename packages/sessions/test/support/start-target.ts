@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fixture } from '../../support/programs.ts';
+import { fixture } from '../../../testing/src/programs.ts';
 import type { Target } from './target.ts';
 
 const START_MS = 120_000;
@@ -15,7 +15,7 @@ export interface StartedTarget extends Target {
   readonly tokenFile: string;
 }
 
-/** Returns the command for a service in `test/session/fixtures`. */
+/** Returns the command for a service in `packages/sessions/test/fixtures`. */
 export function service(name: string): string {
   return `${process.execPath} ${fixture(`session/fixtures/${name}`)}`;
 }

@@ -1,8 +1,8 @@
 /** Builds simple tables, as a controller would. */
 import { deflateSync } from 'node:zlib';
-import { SLOTS } from '../../../src/protocol/slot.ts';
-import type { EncodedHandoffTable } from '../../../src/protocol/table-form.ts';
-import { NOBODY, type Member } from '../../../src/protocol/handoff-table.ts';
+import { SLOTS } from '../../src/protocol/slot.ts';
+import type { EncodedHandoffTable } from '../../src/protocol/table-form.ts';
+import { NOBODY, type Member } from '../../src/protocol/handoff-table.ts';
 
 /** One slot's row, with its members as run ids. */
 export interface TestRow {

@@ -1,6 +1,6 @@
 /** An implementation of docs/internals/session-handoff-protocol.md under test, and a controller that sends it tables. */
-import { decodeHandoffTable } from '../../../src/protocol/table-form.ts';
-import type { Member, HandoffTable } from '../../../src/protocol/handoff-table.ts';
+import { decodeHandoffTable } from '../../src/protocol/table-form.ts';
+import type { Member, HandoffTable } from '../../src/protocol/handoff-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestSeat, type TestTable } from './table.ts';
 
 export const ANSWER_MS = 120_000;

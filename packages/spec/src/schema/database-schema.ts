@@ -20,7 +20,7 @@ import {
   wholeNumber,
 } from './schema-terms.ts';
 import { replicasSource, secretKey, secretName, urlSource } from './value-source.ts';
-import { isFreeDatabaseName } from '../../database/system-databases.ts';
+import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
 
 const settingName = text("the name of one of MariaDB's system variables, such as max_connections", {
   pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,

@@ -5,7 +5,7 @@
 import { Cron } from 'croner';
 import { portableSchedule, scheduleFault } from '../jobs/schedule-syntax.ts';
 import * as z from 'zod';
-import { orUndefined } from '../../base/or-undefined.ts';
+import { orUndefined } from '../../../base/src/or-undefined.ts';
 import {
   CPU_PATTERN,
   DURATION_PATTERN,
@@ -15,7 +15,7 @@ import {
   parseSize,
   PERCENT_PATTERN,
   SIZE_PATTERN,
-} from '../../base/units.ts';
+} from '../../../base/src/units.ts';
 
 /** Linux limits one environment variable to 128 KiB, including its name. */
 const LONGEST_VARIABLE = 100_000;

@@ -3,11 +3,11 @@
  * has only the keys of its topology. It reads the raw data, so that these findings are reported together with the
  * schema's. Values that the schema rejects anyway are skipped. Pure.
  */
-import { nearestName } from '../../base/nearest-name.ts';
-import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
-import { isBucket, vendorOf } from '../../backup/store/location.ts';
+import { nearestName } from '../../../base/src/nearest-name.ts';
+import { entriesOf, isMap, keysOf, valueAt } from '../../../base/src/raw-value.ts';
+import { isBucket, vendorOf } from '../../../backup/src/store/location.ts';
 import { database as databaseSchema } from '../schema/database-schema.ts';
-import { isFreeDatabaseName } from '../../database/system-databases.ts';
+import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
 import { placementShape } from '../schema/placement-schema.ts';
 import type { ValidationFinding } from './finding.ts';
 import { refusedSettings } from './refused-settings.ts';

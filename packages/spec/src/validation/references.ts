@@ -6,8 +6,8 @@
 import { DATABASE_PARTS } from '../database-variables.ts';
 import { unknownService } from './cross-field.ts';
 import type { ValidationFinding } from './finding.ts';
-import { nearestName } from '../../base/nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
+import { nearestName } from '../../../base/src/nearest-name.ts';
+import { entriesOf, keysOf, valueAt } from '../../../base/src/raw-value.ts';
 
 interface Variable {
   readonly service: string;

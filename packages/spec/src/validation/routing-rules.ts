@@ -1,7 +1,7 @@
 /** Cross-field validation of host routes, redirects, rate limits, certificates, the Ingress and the Gateway. Pure. */
-import { nearestName } from '../../base/nearest-name.ts';
-import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
-import type { RequestMatch } from '../../routing/options.ts';
+import { nearestName } from '../../../base/src/nearest-name.ts';
+import { entriesOf, isMap, keysOf, valueAt } from '../../../base/src/raw-value.ts';
+import type { RequestMatch } from '../../../router/src/options.ts';
 import {
   byPrecedence,
   coversHost,
@@ -9,7 +9,7 @@ import {
   isWildcard,
   matches,
   parseMatch,
-} from '../../routing/request-match.ts';
+} from '../../../router/src/request-match.ts';
 import type { ValidationFinding } from './finding.ts';
 
 /** Returns the findings in a file's raw data. */

@@ -5,8 +5,8 @@
 import type * as z from 'zod';
 import type { ValidationFinding } from './finding.ts';
 import { knownKeys } from '../schema/json-schema.ts';
-import { nearestName } from '../../base/nearest-name.ts';
-import { describeFound, valueAt } from '../../base/raw-value.ts';
+import { nearestName } from '../../../base/src/nearest-name.ts';
+import { describeFound, valueAt } from '../../../base/src/raw-value.ts';
 
 type Issue = z.core.$ZodIssue;
 

@@ -1,13 +1,13 @@
 /** Counts the statements that pass through the proxy, by their shape. It keeps no value beyond the statement's end. */
-import { ownerOf } from '../../activity/connections.ts';
+import { ownerOf } from '../../../mariadb/src/activity/connections.ts';
 import {
   bucketOf,
   noFigures,
   type Examination,
   type Figures,
   type StatementReport,
-} from '../../activity/query-figures.ts';
-import { READ_LENGTH, statementShape } from '../../activity/statement-shape.ts';
+} from '../../../mariadb/src/activity/query-figures.ts';
+import { READ_LENGTH, statementShape } from '../../../mariadb/src/activity/statement-shape.ts';
 import type { ClientCommand } from '../read-command.ts';
 import { HEADER, STATUS } from '../protocol/packets.ts';
 import type { SessionView } from '../session-host.ts';

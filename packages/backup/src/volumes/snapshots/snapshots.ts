@@ -1,7 +1,7 @@
 /** Reads and writes snapshots. A listing is stored in chunks too, so a snapshot costs only the pieces that have changed. */
-import { sha256 } from '../../../base/digest.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { printable } from '../../../base/format.ts';
+import { sha256 } from '../../../../base/src/digest.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { printable } from '../../../../base/src/format.ts';
 import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { comparePaths, entryLine, parseEntry, type FileEntry, type Listing } from '../files/file-entry.ts';
 import { OpenFolders } from '../files/listings.ts';

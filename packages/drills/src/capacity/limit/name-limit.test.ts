@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StageResult } from '../../load/load.ts';
-import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import type { DatabaseUse } from '../../../../mariadb/src/activity/database-use.ts';
 import type { PartUse } from './machine-use.ts';
 import { describeLimit } from './limit.ts';
 import { nameLimit, type StageObservation } from './name-limit.ts';

@@ -1,12 +1,12 @@
 /** Generates the load for `capacity` on this machine, and samples resource usage during each stage. */
 import { join } from 'node:path';
-import { defined } from '../../base/defined.ts';
-import { readMachine, type ProcessGroup } from '../../base/process-usage.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { Target } from '../../client/app-client.ts';
-import { findAppFolder } from '../../client/machine/app-folder.ts';
-import { DatabaseWatch } from '../../database/activity/database-watch.ts';
-import { connectionOptions } from '../../database/connection-url.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { readMachine, type ProcessGroup } from '../../../../base/src/process-usage.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { findAppFolder } from '../../../../machine/src/client/app-folder.ts';
+import { DatabaseWatch } from '../../../../mariadb/src/activity/database-watch.ts';
+import { connectionOptions } from '../../../../mariadb/src/connection-url.ts';
 import type { Load } from '../../load/load.ts';
 import { prepareMachineTest, type TestedApplication } from '../../load/machine/tested-application.ts';
 import type { StagePlan } from '../../load/messages.ts';

@@ -1,8 +1,8 @@
 /** Judges what the comparisons have found in the table of `drill divergence`. Pure. */
-import { DIVERGING } from '../../backup/drill-table.ts';
-import type { DrillComparison } from '../../backup/verify/compare-drill.ts';
-import type { Difference } from '../../database/verify/comparison-status.ts';
-import { differenceText } from '../../database/verify/comparison-text.ts';
+import { DIVERGING } from '../../../../backup/src/drill-table.ts';
+import type { DrillComparison } from '../../../../backup/src/verify/compare-drill.ts';
+import type { Difference } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
+import { differenceText } from '../../../../mariadb-ha/src/verify/comparison-text.ts';
 
 export interface Judgement {
   readonly found: readonly string[];

@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../../platform/status.ts';
+import type { MemberStatus } from '../../../../engine/src/platform/status.ts';
 
 /** What a platform provides below `AppClient`. */
 export interface ServerAccess {

@@ -1,10 +1,10 @@
 /** The interface of a fault, and the faults that are the same on both platforms. */
-import type { App } from '../../app/model.ts';
-import { UserError } from '../../base/errors.ts';
-import type { Target } from '../../client/app-client.ts';
-import type { DatabaseLease } from '../../database/cluster/lease.ts';
-import type { Ledger } from '../../ledger/client/ledger.ts';
-import type { InstanceStatus, Status } from '../../platform/status.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import type { Ledger } from '../../../../ledger/src/client/ledger.ts';
+import type { InstanceStatus, Status } from '../../../../engine/src/platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import type { PolledApplication } from '../health.ts';
 import type { KilledMigrator } from '../killed-migrator.ts';

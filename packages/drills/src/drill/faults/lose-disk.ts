@@ -1,11 +1,11 @@
 /** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
-import { isUnverified } from '../../database/verify/comparison-record.ts';
-import { pollUntil } from '../../base/poll.ts';
-import type { DatabaseLease } from '../../database/cluster/lease.ts';
-import { failoverReadiness } from '../../database/cluster/failover-readiness.ts';
-import { isRecentConflict } from '../../database/galera/wsrep-status.ts';
+import { isUnverified } from '../../../../mariadb-ha/src/verify/comparison-record.ts';
+import { pollUntil } from '../../../../base/src/poll.ts';
+import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import { failoverReadiness } from '../../../../mariadb-ha/src/cluster/failover-readiness.ts';
+import { isRecentConflict } from '../../../../mariadb-ha/src/galera/wsrep-status.ts';
 import { Interrupted } from '../../load/interrupted.ts';
-import type { MemberStatus, Status } from '../../platform/status.ts';
+import type { MemberStatus, Status } from '../../../../engine/src/platform/status.ts';
 import { requireTopology } from './database.ts';
 import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
 

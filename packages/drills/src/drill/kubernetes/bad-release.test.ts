@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../app/parse.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
 import type { ActiveDrill } from '../faults/fault.ts';
 import { badRelease, missingImage, releaseOutcome, undoBadRelease } from './bad-release.ts';
 

@@ -1,13 +1,13 @@
 /** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
-import { UserError } from '../../base/errors.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import { hasOwnVolumes } from '../../app/volumes.ts';
-import { sleep } from '../../base/sleep.ts';
-import { changeApp, readApp, type AppChange } from '../../client/kubernetes/app-access.ts';
-import type { ClusterApp } from '../../client/kubernetes/connection.ts';
-import { withImages } from '../../client/kubernetes/deploy/releases.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { appCondition, readinessOf } from '../../platform/kubernetes/observe/readiness.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { changeApp, readApp, type AppChange } from '../../../../kubernetes/src/client/app-access.ts';
+import type { ClusterApp } from '../../../../kubernetes/src/client/connection.ts';
+import { withImages } from '../../../../kubernetes/src/client/deploy/releases.ts';
+import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import { appCondition, readinessOf } from '../../../../kubernetes/src/platform/observe/readiness.ts';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import type { FaultTarget } from './drain-node.ts';

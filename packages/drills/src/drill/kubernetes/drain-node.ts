@@ -1,18 +1,18 @@
 /** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
-import type { App } from '../../app/model.ts';
-import { valueAt } from '../../base/raw-value.ts';
-import { sleep } from '../../base/sleep.ts';
-import { listPods } from '../../client/kubernetes/app-pods.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { listPods } from '../../../../kubernetes/src/client/app-pods.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { SERVICE_LABEL } from '../../../../kubernetes/src/platform/objects/names.ts';
 import {
   conditionOf,
   isConditionTrue,
   unreachableNodes,
   type Node,
   type Pod,
-} from '../../platform/kubernetes/observe/kinds.ts';
+} from '../../../../kubernetes/src/platform/observe/kinds.ts';
 
 export interface FaultTarget {
   readonly client: KubeClient;

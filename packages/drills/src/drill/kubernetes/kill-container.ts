@@ -1,11 +1,11 @@
 /** Kills all processes in one of Holdfast's own containers at once, as a crash would, or harms them for a while. */
 import { PassThrough } from 'node:stream';
-import { pollUntil } from '../../base/poll.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
-import type { CoordinationLease } from '../../kube/election/lease.ts';
-import { CONTROLLERS, CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
-import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { pollUntil } from '../../../../base/src/poll.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../../../kube/src/kube-object.ts';
+import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
+import { CONTROLLERS, CONTROLLER_LEASE } from '../../../../kubernetes/src/platform/objects/names.ts';
+import type { Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
 import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 export interface KilledContainer {

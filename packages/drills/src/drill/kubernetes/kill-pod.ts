@@ -1,6 +1,6 @@
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
-import { runsAlone } from '../../platform/kubernetes/objects/recreate.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { runsAlone } from '../../../../kubernetes/src/platform/objects/recreate.ts';
 
 /**
  * Ends an instance as abruptly as is safe. A forced deletion removes the pod before its process has ended, so the successor of one

@@ -1,11 +1,11 @@
 /** Reaches one of the database's servers on a cluster as the administrator, through the socket in its pod. */
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { OperationError } from '../../base/errors.ts';
-import type { Target } from '../../client/app-client.ts';
-import { findClusterApp, withExplicitContext } from '../../client/kubernetes/connection.ts';
-import { requireExec } from '../../client/kubernetes/database-access.ts';
-import { adminUser } from '../../database/accounts.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { findClusterApp, withExplicitContext } from '../../../../kubernetes/src/client/connection.ts';
+import { requireExec } from '../../../../kubernetes/src/client/database-access.ts';
+import { adminUser } from '../../../../mariadb/src/accounts.ts';
 import type { ServerAccess } from '../divergence/server-access.ts';
 import { undoFlags } from './undo-flags.ts';
 

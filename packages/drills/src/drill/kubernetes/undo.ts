@@ -1,6 +1,6 @@
 /** The commands that undo a fault on a cluster. They run in a process of their own, even if the drill is killed. */
-import type { Target } from '../../client/app-client.ts';
-import { connectCluster, findClusterApp } from '../../client/kubernetes/connection.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { connectCluster, findClusterApp } from '../../../../kubernetes/src/client/connection.ts';
 import { undoBadRelease } from './bad-release.ts';
 import { setSchedulable } from './drain-node.ts';
 

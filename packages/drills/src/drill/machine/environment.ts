@@ -1,13 +1,13 @@
 /** Sets up drills for the application that runs on this machine. */
-import type { App } from '../../app/model.ts';
-import { hasSqlProxy } from '../../app/service-access.ts';
-import type { Target } from '../../client/app-client.ts';
-import { controlClient } from '../../client/machine/control-client.ts';
-import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { controlClient } from '../../../../machine/src/client/control-client.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
 import { prepareMachineTest } from '../../load/machine/tested-application.ts';
 import { withUsers } from '../../load/virtual-users.ts';
-import { runningEndpoints } from '../../platform/machine/instances/running-endpoints.ts';
-import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { runningEndpoints } from '../../../../machine/src/platform/instances/running-endpoints.ts';
+import { controlSocket, type StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import { killOwnMigrator } from '../faults/database.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';

@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { identify } from '../../base/process-identity.ts';
-import { historyFile } from '../../database/cluster/agent-server.ts';
-import { serverPaths } from '../../database/server/server-config.ts';
-import { memberFolder } from '../../platform/machine/database/member-processes.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
-import type { InstanceStatus } from '../../platform/status.ts';
+import { identify } from '../../../../base/src/process-identity.ts';
+import { historyFile } from '../../../../mariadb-ha/src/cluster/agent-server.ts';
+import { serverPaths } from '../../../../mariadb-ha/src/server/server-config.ts';
+import { memberFolder } from '../../../../machine/src/platform/database/member-processes.ts';
+import type { StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
+import type { InstanceStatus } from '../../../../engine/src/platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
 import {

@@ -4,18 +4,18 @@
  * shells are known only to the running controller, so the drill checks this first.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { loadApp } from '../../app/load.ts';
-import type { App } from '../../app/model.ts';
-import { messageOf, UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import { connect } from '../../client/connect.ts';
-import { shellValues, shellVariables } from '../../client/machine/shell-values.ts';
-import type { MachineControl } from '../../controller/control.ts';
-import type { PhasePlan } from '../../controller/phase.ts';
-import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
-import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { componentOfStep, describeStep } from '../../platform/step.ts';
+import { loadApp } from '../../../../spec/src/load.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { messageOf, UserError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { connect } from '../../../../client/src/connect.ts';
+import { shellValues, shellVariables } from '../../../../machine/src/client/shell-values.ts';
+import type { MachineControl } from '../../../../engine/src/controller/control.ts';
+import type { PhasePlan } from '../../../../engine/src/controller/phase.ts';
+import { fileStateStore } from '../../../../machine/src/platform/state/file-state-store.ts';
+import { holderOf, type StartedProcess } from '../../../../machine/src/platform/state/lock-holder.ts';
+import type { StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
+import { componentOfStep, describeStep } from '../../../../engine/src/platform/step.ts';
 import { DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo } from '../faults/undo.ts';
 import { judgeWithoutController, type FirstProblem } from '../first-problem.ts';

@@ -1,17 +1,17 @@
 /** Implements the remote calls of the load pod. */
-import { UserError } from '../../base/errors.ts';
-import { watchFor } from '../../database/activity/database-watch.ts';
-import { watchProof } from '../../database/activity/watch-request.ts';
-import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { watchFor } from '../../../../mariadb/src/activity/database-watch.ts';
+import { watchProof } from '../../../../mariadb/src/activity/watch-request.ts';
+import { connectionOptions, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
 import { killOwnMigrator } from '../../drill/faults/database.ts';
 import { isRefused } from '../../drill/machine/processes.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';
-import { machineTime } from '../../load/request-record.ts';
-import { Interrupted } from '../../load/interrupted.ts';
-import type { Load } from '../../load/load.ts';
-import type { LoadPodCalls } from '../../load/remote/load-pod-calls.ts';
-import type { Scenario } from '../../load/scenario/scenario.ts';
-import type { DaemonContext } from '../context.ts';
+import { machineTime } from '../request-record.ts';
+import { Interrupted } from '../interrupted.ts';
+import type { Load } from '../load.ts';
+import type { LoadPodCalls } from '../remote/load-pod-calls.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 
 export interface RunningLoad {
   readonly load: Load;

@@ -10,7 +10,7 @@ import {
   type Template,
 } from '../scenario/template.ts';
 import { placeholdersOf, type Headers, type Scenario, type UserRequest } from '../scenario/scenario.ts';
-import { isRouterCookie } from '../../protocol/assigned-cookie.ts';
+import { isRouterCookie } from '../../../../sessions/src/protocol/assigned-cookie.ts';
 import type { HttpResponse } from './response-reader.ts';
 import type { HttpMessage } from './connections.ts';
 import { parseCookie } from './cookie.ts';

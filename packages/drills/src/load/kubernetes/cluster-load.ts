@@ -1,12 +1,12 @@
 /** Runs the virtual users in a pod of the application's cluster, and controls them through the API server. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../app/model.ts';
-import { abortable } from '../../base/abortable.ts';
-import { client } from '../../base/calls/client.ts';
-import type { Target } from '../../client/app-client.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { abortable } from '../../../../base/src/abortable.ts';
+import { client } from '../../../../base/src/calls/client.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { namesOf } from '../../../../kubernetes/src/platform/objects/names.ts';
+import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
 import { Interrupted } from '../interrupted.ts';
 import { CALL_TOKEN } from '../remote/calls-api.ts';
 import type { LoadPodSettings, LoadPodCalls } from '../remote/load-pod-calls.ts';

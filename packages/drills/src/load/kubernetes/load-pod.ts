@@ -1,29 +1,29 @@
 /** Starts the pod that runs the virtual users, talks to it through the API server, and removes it. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../app/model.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { OperationError, UserError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
 import {
   RESOURCE_TYPES,
   type ObjectRef,
   type KubeObject,
   type OwnerReference,
-} from '../../kube/kube-object.ts';
-import { fetchFromPod } from '../../kube/pod-http.ts';
-import { loadJob, loadSecret, type LoadJobInput } from '../../platform/kubernetes/objects/load-job.ts';
-import { ownerOf } from '../../platform/kubernetes/objects/manifest.ts';
-import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+} from '../../../../kube/src/kube-object.ts';
+import { fetchFromPod } from '../../../../kube/src/pod-http.ts';
+import { loadJob, loadSecret, type LoadJobInput } from '../../../../kubernetes/src/platform/objects/load-job.ts';
+import { ownerOf } from '../../../../kubernetes/src/platform/objects/manifest.ts';
+import { namesOf, PORTS } from '../../../../kubernetes/src/platform/objects/names.ts';
 import type {
   AppObject,
   ContainerSpec,
   Deployment,
   Job,
   Pod,
-} from '../../platform/kubernetes/observe/kinds.ts';
-import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
-import { refusalOf } from '../../platform/kubernetes/observe/pod-refusal.ts';
-import { readRefusal } from '../../platform/kubernetes/read-refusal.ts';
+} from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import { podProblem } from '../../../../kubernetes/src/platform/observe/pod-problem.ts';
+import { refusalOf } from '../../../../kubernetes/src/platform/observe/pod-refusal.ts';
+import { readRefusal } from '../../../../kubernetes/src/platform/read-refusal.ts';
 
 export interface LoadPodInput {
   readonly client: KubeClient;

@@ -1,9 +1,9 @@
 /** Prepares a load test of an application on a cluster. */
-import { locateApp } from '../../app/locate.ts';
-import { appFromData } from '../../app/parse.ts';
-import type { AppClient, Target } from '../../client/app-client.ts';
-import { readApp } from '../../client/kubernetes/app-access.ts';
-import { connectKubernetes } from '../../client/kubernetes/kubernetes-client.ts';
+import { locateApp } from '../../../../spec/src/locate.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import type { AppClient, Target } from '../../../../client/src/app-client.ts';
+import { readApp } from '../../../../kubernetes/src/client/app-access.ts';
+import { connectKubernetes } from '../../../../kubernetes/src/client/kubernetes-client.ts';
 import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
 import { defaultScenario } from '../scenario/default-scenario.ts';
 import { findScenario } from '../scenario/find-scenario.ts';

@@ -1,14 +1,14 @@
 /** Describes an application on this machine for a load test: its URL, its database and its processes. */
-import { loadApp } from '../../app/load.ts';
-import type { App } from '../../app/model.ts';
-import { UserError } from '../../base/errors.ts';
-import type { ProcessGroup } from '../../base/process-usage.ts';
-import type { Target } from '../../client/app-client.ts';
-import { localDatabase } from '../../client/local-database.ts';
-import { connectMachine, type MachineClient } from '../../client/machine/machine-client.ts';
-import type { AppStatus } from '../../controller/control.ts';
-import { adminUser, migratorUser } from '../../database/accounts.ts';
-import { componentsOf } from '../../platform/components.ts';
+import { loadApp } from '../../../../spec/src/load.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { ProcessGroup } from '../../../../base/src/process-usage.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { localDatabase } from '../../../../machine/src/client/local-database.ts';
+import { connectMachine, type MachineClient } from '../../../../machine/src/client/machine-client.ts';
+import type { AppStatus } from '../../../../engine/src/controller/control.ts';
+import { adminUser, migratorUser } from '../../../../mariadb/src/accounts.ts';
+import { componentsOf } from '../../../../engine/src/platform/components.ts';
 import { answeredScenario } from '../working-steps.ts';
 import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
 import { defaultScenario } from '../scenario/default-scenario.ts';

@@ -5,10 +5,10 @@
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { Hono } from 'hono';
-import { serve } from '../../base/calls/serve.ts';
-import { isSameSecret } from '../../base/digest.ts';
-import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { serve } from '../../../../base/src/calls/serve.ts';
+import { isSameSecret } from '../../../../base/src/digest.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
 
 export const CALL_TOKEN = 'x-holdfast-token';
 

@@ -2,7 +2,7 @@
  * The remote calls that a command makes to the load pod. Arguments and results must be JSON, and the names must stay
  * compatible between releases.
  */
-import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import type { DatabaseUse } from '../../../../mariadb/src/activity/database-use.ts';
 import type { RequestRecord } from '../request-record.ts';
 import type { StageResult } from '../load.ts';
 import type { StagePlan } from '../messages.ts';
@@ -33,7 +33,7 @@ export interface LoadPodCalls {
   now(): Promise<number>;
   /** Whether an address such as `10.0.0.1:80` accepts no connections. */
   isUnreachable(address: string): Promise<boolean>;
-  /** Starts numbered writes to the application's database (see `drill/numbered-writes.ts`). */
+  /** Starts numbered writes to the application's database (see `packages/drills/src/drill/numbered-writes.ts`). */
   startWrites(): Promise<void>;
   nextWrite(): Promise<boolean>;
   lostWrites(): Promise<{
@@ -46,7 +46,7 @@ export interface LoadPodCalls {
   watchDatabase(ms: number): Promise<DatabaseUse | null>;
   /** Returns the proof with which the agent of a managed database does the same sampling. */
   watchProof(): Promise<string>;
-  /** Runs the `kill-migrator` drill (see `drill/killed-migrator.ts`). */
+  /** Runs the `kill-migrator` drill (see `packages/drills/src/drill/killed-migrator.ts`). */
   killMigrator(): Promise<{
     readonly kills: number;
     readonly statements: number;

@@ -1,8 +1,8 @@
 /** The transport for the calls that `calls-api.ts` serves. */
 import { randomUUID } from 'node:crypto';
-import type { Transport } from '../../base/calls/client.ts';
-import { messageOf, OperationError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import type { Transport } from '../../../../base/src/calls/client.ts';
+import { messageOf, OperationError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
 
 /**
  * Sends a POST request.

@@ -1,6 +1,6 @@
 /** Parses one line of an access log, in any of the supported formats. Pure. */
-import { parseJson } from '../../base/or-undefined.ts';
-import { valueAt } from '../../base/raw-value.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
 
 export interface LoggedRequest {
   readonly method: string;

@@ -1,11 +1,11 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import * as z from 'zod';
-import { parseFile, type Validated } from '../../app/parse-file.ts';
-import { keysIn } from '../../app/schema/json-schema.ts';
-import type { ValidationFinding } from '../../app/validation/finding.ts';
-import { schemaFindings, type FileKind } from '../../app/validation/schema-findings.ts';
-import { nearestName } from '../../base/nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
+import { parseFile, type Validated } from '../../../../spec/src/parse-file.ts';
+import { keysIn } from '../../../../spec/src/schema/json-schema.ts';
+import type { ValidationFinding } from '../../../../spec/src/validation/finding.ts';
+import { schemaFindings, type FileKind } from '../../../../spec/src/validation/schema-findings.ts';
+import { nearestName } from '../../../../base/src/nearest-name.ts';
+import { entriesOf, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import {

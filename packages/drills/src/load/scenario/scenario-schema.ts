@@ -10,7 +10,7 @@ import {
   variableName,
   wholeNumber,
   type QuantitySchema,
-} from '../../app/schema/schema-terms.ts';
+} from '../../../../spec/src/schema/schema-terms.ts';
 import { MOST_USERS } from './scenario.ts';
 
 const PERCENTAGE = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;

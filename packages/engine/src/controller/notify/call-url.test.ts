@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WebhookReceiver } from '../../../test/support/webhook-receiver.ts';
+import { WebhookReceiver } from '../../../test/webhook-receiver.ts';
 import { callUrl } from './call-url.ts';
 import { testMessage } from './message.ts';
 

@@ -1,6 +1,6 @@
 /** Selects from the ordered list of problems those that somebody must be told about, and says how soon. Pure. */
-import { VOLUME_IS_AWAY, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../backup/messages.ts';
-import { isHoldReason } from '../../database/migration-hold.ts';
+import { VOLUME_IS_AWAY, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
+import { isHoldReason } from '../../../../mariadb/src/migration-hold.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from '../problems/find-problems.ts';
 import type { Kind, Problem, Symptom } from '../problems/order-problems.ts';

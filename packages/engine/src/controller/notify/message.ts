@@ -1,8 +1,8 @@
 /** The JSON body of a notification. Its field names are released. Pure. */
 import * as z from 'zod';
-import { withTargetFlags } from '../../base/advice.ts';
-import { shortDigest } from '../../base/digest.ts';
-import { duration } from '../../base/format.ts';
+import { withTargetFlags } from '../../../../base/src/advice.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { duration } from '../../../../base/src/format.ts';
 import { summarySchema, type Transition } from './incidents.ts';
 
 export const messageSchema = z.object({

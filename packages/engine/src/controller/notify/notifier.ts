@@ -3,13 +3,13 @@
  * or cannot observe sends no heartbeat. A message is stored before it is sent, and removed once it was accepted.
  */
 import * as z from 'zod';
-import type { Notify, SecretSource } from '../../app/model.ts';
-import { notifyUrl } from '../../app/notify-url.ts';
-import { restartDelay } from '../../base/backoff.ts';
-import { defined } from '../../base/defined.ts';
-import { messageOf as errorText } from '../../base/errors.ts';
-import type { LogLevel } from '../../base/log.ts';
-import { parseJson } from '../../base/or-undefined.ts';
+import type { Notify, SecretSource } from '../../../../spec/src/model.ts';
+import { notifyUrl } from '../../../../spec/src/notify-url.ts';
+import { restartDelay } from '../../../../base/src/backoff.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { messageOf as errorText } from '../../../../base/src/errors.ts';
+import type { LogLevel } from '../../../../base/src/log.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
 import type { NotifyStatus, NotifyTest } from '../../platform/status.ts';
 import type { AppStatus } from '../control.ts';
 import { concernsOf, type Concerns } from './concerns.ts';

@@ -1,7 +1,7 @@
 /** What differs between the services that receive messages and heartbeats: the body that they take, and how they refuse one. Pure. */
-import { OperationError } from '../../base/errors.ts';
-import { parseJson } from '../../base/or-undefined.ts';
-import { valueAt } from '../../base/raw-value.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
 import { plainText, type Message } from './message.ts';
 
 /** The receiver works, but has not taken this message. It may take another one. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../app/parse.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
 import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
-import { sampleObservation } from '../../../test/support/sample-observations.ts';
+import { sampleObservation } from '../../../test/sample-observations.ts';
 import { isSettled, MACHINE_PHASES, plan } from '../plan.ts';
 
 const file = { name: 'shop', services: { web: { run: 'web' } }, database: { topology: 'single' } };

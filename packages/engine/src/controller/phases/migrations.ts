@@ -1,5 +1,5 @@
-import { hasSeveralServers } from '../../database/several-servers.ts';
-import type { ComparisonStatus } from '../../database/verify/comparison-status.ts';
+import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import type { ComparisonStatus } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
 import type { InstanceState } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
@@ -7,7 +7,7 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
 import { servingOf } from '../../release/serving.ts';
 import type { AdmitStep } from '../../release/state.ts';
-import { AWAITS_INITIAL_DATA } from '../../database/migration-hold.ts';
+import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the

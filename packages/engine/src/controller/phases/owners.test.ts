@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../app/parse.ts';
+import { parseApp } from '../../../../spec/src/parse.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../../test/support/sample-observations.ts';
-import { equallyWeighted } from '../../routing/tables/member.ts';
-import { steadyTable } from '../../routing/tables/steady.ts';
+import { sampleInstance, sampleObservation } from '../../../test/sample-observations.ts';
+import { equallyWeighted } from '../../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../../router/src/tables/steady.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planOwners } from './owners.ts';
 

@@ -4,17 +4,17 @@
  * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
  * instance is not, and neither is one on a silent node: its users stay through their sticky sessions, and new ones need not wait.
  */
-import type { Service } from '../../app/model.ts';
-import type { TableKind } from '../../routing/options.ts';
-import { listed } from '../../base/format.ts';
+import type { Service } from '../../../../spec/src/model.ts';
+import type { TableKind } from '../../../../router/src/options.ts';
+import { listed } from '../../../../base/src/format.ts';
 import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
-import { movedSlots, slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
-import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
-import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
-import { WARM, warmingMembers } from '../../routing/warm-up.ts';
+import { movedSlots, slotCounts, type OwnerTable } from '../../../../router/src/owner-table.ts';
+import { kindOf, makeTable } from '../../../../router/src/tables/make-table.ts';
+import { equallyWeighted, type WeightedMember } from '../../../../router/src/tables/member.ts';
+import { WARM, warmingMembers } from '../../../../router/src/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
-import { splitTable, type SlotSplit } from '../../routing/version-slots.ts';
+import { splitTable, type SlotSplit } from '../../../../router/src/version-slots.ts';
 import {
   mayOwnSlots,
   servingOf,

@@ -1,5 +1,5 @@
-import type { Service } from '../../app/model.ts';
-import { hasOwnVolumes } from '../../app/volumes.ts';
+import type { Service } from '../../../../spec/src/model.ts';
+import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { Waiting } from '../phase.ts';
 

@@ -1,9 +1,9 @@
-import type { Service } from '../../app/model.ts';
+import type { Service } from '../../../../spec/src/model.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
-import { hasOwnVolumes } from '../../app/volumes.ts';
-import { defined } from '../../base/defined.ts';
-import type { OwnerTable } from '../../routing/owner-table.ts';
+import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
 import { KILL_MARGIN_MS } from '../../scaling/kill-margin.ts';
 import {
   finishStopping,

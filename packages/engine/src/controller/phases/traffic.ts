@@ -1,7 +1,7 @@
 /** Decides whether a draining instance on a machine still has users. Pure. */
-import type { Service } from '../../app/model.ts';
+import type { Service } from '../../../../spec/src/model.ts';
 import { servingOf, sideBySide, sideOf } from '../../release/serving.ts';
-import type { OwnerTable } from '../../routing/owner-table.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
 import type { Traffic } from '../../scaling/rollout.ts';
 import type { PhaseInput } from '../phase.ts';
 

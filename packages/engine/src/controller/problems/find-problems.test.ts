@@ -9,9 +9,9 @@ import {
   REPLICA,
   service,
   TABLE_WARNINGS,
-} from '../../../test/support/statuses.ts';
-import { describeOmitted } from '../../backup/messages.ts';
-import { volumeWarnings } from '../../database/storage/volume-warning.ts';
+} from '../../../test/statuses.ts';
+import { describeOmitted } from '../../../../backup/src/messages.ts';
+import { volumeWarnings } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 

@@ -1,7 +1,7 @@
 /** Lists what is wrong with an application, for `status`, `deploy`, the App's conditions, the dashboard and drills. Pure. */
-import { jobId } from '../../app/jobs/job-id.ts';
-import { counted, duration, firstLine } from '../../base/format.ts';
-import { fullVolume } from '../../database/storage/volume-warning.ts';
+import { jobId } from '../../../../spec/src/jobs/job-id.ts';
+import { counted, duration, firstLine } from '../../../../base/src/format.ts';
+import { fullVolume } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
 import { isFailedState } from '../../platform/components.ts';
 import type { JobStatus } from '../../platform/job-status.ts';
 import type {
@@ -10,7 +10,7 @@ import type {
   ServiceStatus,
   UnresponsiveProcess,
 } from '../../platform/status.ts';
-import { hasExpiryWarning } from '../../routing/router/certificate.ts';
+import { hasExpiryWarning } from '../../../../router/src/router/certificate.ts';
 import { comparisonCondition } from '../comparison-condition.ts';
 import type { AppStatus } from '../control.ts';
 import { withNextStep } from './next-step.ts';

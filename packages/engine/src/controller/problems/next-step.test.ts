@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, REPLICA, service } from '../../../test/support/statuses.ts';
-import { blockedText, type MemberReport } from '../../database/recovery/data-report.ts';
+import { HEALTHY, REPLICA, service } from '../../../test/statuses.ts';
+import { blockedText, type MemberReport } from '../../../../mariadb-ha/src/recovery/data-report.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 

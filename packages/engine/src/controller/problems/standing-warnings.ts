@@ -1,7 +1,7 @@
 /** Standing warnings describe how an application is built, so they stay until the user changes or acknowledges that. Pure. */
-import { isOmittedTable } from '../../backup/messages.ts';
-import { defined } from '../../base/defined.ts';
-import { isTableWarning } from '../../database/tables/table-safety.ts';
+import { isOmittedTable } from '../../../../backup/src/messages.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { isTableWarning } from '../../../../mariadb/src/tables/table-safety.ts';
 import type { Status } from '../../platform/status.ts';
 
 export function isStanding(warning: string): boolean {

@@ -2,8 +2,8 @@
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import type { AdmitStep } from '../../release/state.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../base/defined.ts';
-import type { SiteStatus } from '../../backup/report.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { SiteStatus } from '../../../../backup/src/report.ts';
 
 type Facts = Pick<PhaseInput, 'desired' | 'observed'>;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { givingInstance } from '../../../test/support/giving-instance.ts';
-import type { Member } from '../../protocol/handoff-table.ts';
-import type { ReplicatedTable } from '../../routing/handoff/replicated-table.ts';
-import { draftOf, tableFromDraft } from '../../routing/handoff/table-draft.ts';
+import { givingInstance } from '../../../../sessions/test/giving-instance.ts';
+import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
+import type { ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
+import { draftOf, tableFromDraft } from '../../../../router/src/handoff/table-draft.ts';
 import { HandoffCoordinator, broadcastTable, type PreEncodedTable } from './coordinator.ts';
 
 test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {

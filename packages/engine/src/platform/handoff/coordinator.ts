@@ -6,14 +6,14 @@
  * order.
  */
 import { setImmediate } from 'node:timers/promises';
-import { OperationError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
-import { toWireTable, type ReplicatedTable } from '../../routing/handoff/replicated-table.ts';
-import { tableAfterHandoff } from '../../routing/handoff/after-handoff.ts';
-import type { HandoffStep } from '../../routing/handoff/next-change.ts';
-import { requestHandoff, sendTable } from '../../routing/handoff/participant-client.ts';
-import { TableEncodings } from '../../protocol/table-encodings.ts';
-import { LatestOnly } from '../../base/latest-only.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { toWireTable, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
+import { tableAfterHandoff } from '../../../../router/src/handoff/after-handoff.ts';
+import type { HandoffStep } from '../../../../router/src/handoff/next-change.ts';
+import { requestHandoff, sendTable } from '../../../../router/src/handoff/participant-client.ts';
+import { TableEncodings } from '../../../../sessions/src/protocol/table-encodings.ts';
+import { LatestOnly } from '../../../../base/src/latest-only.ts';
 import type { HandoffActivity } from '../observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
 

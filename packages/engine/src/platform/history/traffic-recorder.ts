@@ -1,5 +1,5 @@
 /** Turns successive readings of a router's counters into the traffic of the last hour. Pure. */
-import type { ServiceCounters, TrafficCounters } from '../../routing/router/runtime/traffic-counters.ts';
+import type { ServiceCounters, TrafficCounters } from '../../../../router/src/router/runtime/traffic-counters.ts';
 import {
   HISTORY_SPAN,
   SAMPLE_INTERVAL,
@@ -8,7 +8,7 @@ import {
   PERCENTILES,
   type Percentiles,
 } from '../history.ts';
-import { growthOf, percentile, type Histogram } from '../../base/latency-buckets.ts';
+import { growthOf, percentile, type Histogram } from '../../../../base/src/latency-buckets.ts';
 
 export type Traffic = Pick<History, 'times' | 'traffic'>;
 

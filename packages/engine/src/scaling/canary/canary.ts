@@ -7,8 +7,8 @@
  * ```
  */
 import { isDeepStrictEqual } from 'node:util';
-import { canSplitUsers } from '../../app/listening-services.ts';
-import type { App, Service } from '../../app/model.ts';
+import { canSplitUsers } from '../../../../spec/src/listening-services.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
 import type { Baseline } from './traffic.ts';
 
 export const ALL_USERS = 100;

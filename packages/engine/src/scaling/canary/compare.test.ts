@@ -5,8 +5,8 @@ import {
   simulateRelease,
   type Outcome,
   type Scenario,
-} from '../../../test/canary/simulated-release.ts';
-import { inSoak } from '../../../test/support/soak.ts';
+} from '../../../test/simulated-release.ts';
+import { inSoak } from '../../../../testing/src/soak.ts';
 import { compareVersions, SAMPLE_MS, type Comparison } from './compare.ts';
 import { NO_TRAFFIC, type VersionTraffic } from './traffic.ts';
 
@@ -34,7 +34,7 @@ const atLast =
   ({ share }) =>
     share === 100 ? outcome : undefined;
 
-// The routers count gRPC's failures as errors, which test/routing/canary.test.ts shows.
+// The routers count gRPC's failures as errors, which packages/router/test/canary.test.ts shows.
 for (const [name, scenario] of Object.entries<Partial<Scenario>>({
   'fails 5 % of its requests': { perSecond: 200, users: 2_000, flaw: some(0.05, 'error') },
   'fails a third of its gRPC calls': { anonymous: 1, flaw: some(0.33, 'error') },

@@ -2,12 +2,12 @@
  * Applies an App with server-side apply, so that fields set by other managers stay theirs. If those disagree with the
  * file, nothing is changed and the managers are named, unless `force` is set.
  */
-import { UserError } from '../../../base/errors.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { isConflict, parseObject, apiError, type KubeApiError } from '../../../kube/kube-error.ts';
-import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { isConflict, parseObject, apiError, type KubeApiError } from '../../../../kube/src/kube-error.ts';
+import { objectPath, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { ANNOTATIONS } from '../../platform/objects/names.ts';
+import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';
 import { differences, mayShowOfSpec } from './differences.ts';
 import { withoutEmptiedMaps } from './emptied-maps.ts';

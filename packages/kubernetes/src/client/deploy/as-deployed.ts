@@ -1,7 +1,7 @@
 /** Completes a file with what an earlier deploy has built, for commands that build nothing. */
-import { valueAt } from '../../../base/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
 import { withDeployedImages, withMigrationsImage } from './built-images.ts';

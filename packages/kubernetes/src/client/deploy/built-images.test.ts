@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { kubernetesRevisionHash, machineRevisionHash } from '../../../platform/revision-hash.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { kubernetesRevisionHash, machineRevisionHash } from '../../../../engine/src/platform/revision-hash.ts';
 import { withDeployedImages, withDeployedAdditions, withImages } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';

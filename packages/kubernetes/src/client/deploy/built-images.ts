@@ -1,6 +1,6 @@
 /** Replaces each `build` in a file's spec with an image, because a cluster knows only images. Pure. */
-import { UserError } from '../../../base/errors.ts';
-import { entriesOf, isMap, valueAt } from '../../../base/raw-value.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { entriesOf, isMap, valueAt } from '../../../../base/src/raw-value.ts';
 import type { ClusterFile } from './cluster-file.ts';
 import { architectureIn, onArchitecture } from './images/node-platform.ts';
 

@@ -1,7 +1,7 @@
 /** Everything that `deploy` sends: the App's spec and the files that it names. */
-import { isMap } from '../../../base/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
+import { isMap } from '../../../../base/src/raw-value.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { AppRef } from '../app-access.ts';
 import { withoutBuilds } from './built-images.ts';
 import type { ClusterFile } from './cluster-file.ts';

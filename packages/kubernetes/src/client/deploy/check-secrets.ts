@@ -1,13 +1,13 @@
 /** Tells which Secrets a deployment lacks, before it changes anything. */
-import type { App } from '../../../app/model.ts';
-import { UserError } from '../../../base/errors.ts';
-import { isForbidden } from '../../../kube/kube-error.ts';
-import type { Target } from '../../app-client.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { isForbidden } from '../../../../kube/src/kube-error.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
 import type { Cluster } from '../connection.ts';
-import { targetFlags } from '../../problems.ts';
+import { targetFlags } from '../../../../client/src/problems.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { neededSecrets } from '../../../app/needed-secrets.ts';
-import { secretEntries } from '../../secrets/secrets.ts';
+import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
+import { secretEntries } from '../../../../client/src/secrets/secrets.ts';
 
 /**
  * A user who may deploy but not read Secrets is not checked.

@@ -1,14 +1,14 @@
 /**
  * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
  */
-import { dotenvClashes } from '../../../app/dotenv-clashes.ts';
-import { readTexts } from '../../../app/load.ts';
-import { locateApp } from '../../../app/locate.ts';
-import { withPageText } from '../../../app/maintenance-page.ts';
-import type { App, Service, ValueSource } from '../../../app/model.ts';
-import { parseMergedApp } from '../../../app/parse.ts';
-import type { Target } from '../../app-client.ts';
-import { unavailableParts } from '../../../platform/kubernetes/objects/service-environment.ts';
+import { dotenvClashes } from '../../../../spec/src/dotenv-clashes.ts';
+import { readTexts } from '../../../../spec/src/load.ts';
+import { locateApp } from '../../../../spec/src/locate.ts';
+import { withPageText } from '../../../../spec/src/maintenance-page.ts';
+import type { App, Service, ValueSource } from '../../../../spec/src/model.ts';
+import { parseMergedApp } from '../../../../spec/src/parse.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { unavailableParts } from '../../platform/objects/service-environment.ts';
 
 export interface ClusterFile {
   readonly app: App;

@@ -1,8 +1,8 @@
 /** Lists the paths at which two values differ, and masks values that may be secrets. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { formatPath } from '../../../app/file-error.ts';
-import { isMap } from '../../../base/raw-value.ts';
-import { nameOf } from '../../../platform/kubernetes/observe/difference.ts';
+import { formatPath } from '../../../../spec/src/file-error.ts';
+import { isMap } from '../../../../base/src/raw-value.ts';
+import { nameOf } from '../../platform/observe/difference.ts';
 
 export interface Difference {
   readonly path: string;

@@ -3,9 +3,9 @@
  * map out instead avoids that. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { orUndefined } from '../../../base/or-undefined.ts';
-import { appFromData } from '../../../app/parse.ts';
-import { isMap, valueAt } from '../../../base/raw-value.ts';
+import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { isMap, valueAt } from '../../../../base/src/raw-value.ts';
 
 /** Returns the spec without the maps that are empty in it but not in the live one, if that means the same. */
 export function withoutEmptiedMaps(spec: unknown, live: unknown): unknown {

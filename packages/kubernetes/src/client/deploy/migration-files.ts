@@ -4,12 +4,12 @@
  */
 import { readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { textDecoder } from '../../../base/file-text.ts';
-import { UserError } from '../../../base/errors.ts';
-import { placeholderFile } from '../../../migration/files/placeholders.ts';
-import { readMigrations } from '../../../migration/files/source.ts';
-import { digest, manifest, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf } from '../../../platform/kubernetes/objects/names.ts';
+import { textDecoder } from '../../../../base/src/file-text.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { placeholderFile } from '../../../../migrator/src/files/placeholders.ts';
+import { readMigrations } from '../../../../migrator/src/files/source.ts';
+import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
+import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
 import type { ClusterFile } from './cluster-file.ts';
 

@@ -1,9 +1,9 @@
 /** Finds out whether a deployment creates the application's database. */
-import { initialDataOf } from '../../../app/initial-data.ts';
-import type { App } from '../../../app/model.ts';
-import { AWAITS_INITIAL_DATA } from '../../../database/migration-hold.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
+import { initialDataOf } from '../../../../spec/src/initial-data.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import { findApp } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';

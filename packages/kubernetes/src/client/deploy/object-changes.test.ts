@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../app/parse.ts';
-import { renderedObjects } from '../../../platform/kubernetes/objects/rendered-objects.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { renderedObjects } from '../../platform/objects/rendered-objects.ts';
 import { objectChanges } from './object-changes.ts';
 
 const rendering = {

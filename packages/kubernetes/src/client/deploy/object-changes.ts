@@ -1,13 +1,13 @@
 /** Compares the objects that two specs render to, for `diff`. Pure. */
-import { appFromData } from '../../../app/parse.ts';
-import { UserError } from '../../../base/errors.ts';
-import { isMap } from '../../../base/raw-value.ts';
-import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { isMap } from '../../../../base/src/raw-value.ts';
+import type { Manifest } from '../../platform/objects/manifest.ts';
+import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import {
   renderedObjects,
   type OfflineRenderOptions,
-} from '../../../platform/kubernetes/objects/rendered-objects.ts';
+} from '../../platform/objects/rendered-objects.ts';
 import { differences, type Difference } from './differences.ts';
 
 export interface ObjectChange {

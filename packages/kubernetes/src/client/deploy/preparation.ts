@@ -2,13 +2,13 @@
  * Everything that comes before the App is applied: images, the controller, the namespace and the pull secret. Planning
  * changes nothing. Each step is idempotent and is planned from what exists, so running a failed deploy again resumes it.
  */
-import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
-import { version } from '../../../base/own-build.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { unlessForbidden } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import type { Node } from '../../../platform/kubernetes/observe/kinds.ts';
-import type { Target } from '../../app-client.ts';
+import { messageOf, OperationError, UserError } from '../../../../base/src/errors.ts';
+import { version } from '../../../../base/src/own-build.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { unlessForbidden } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { Node } from '../../platform/observe/kinds.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
 import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';

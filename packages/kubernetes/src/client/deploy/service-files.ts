@@ -3,10 +3,10 @@
  * named by its content, so a changed file is a changed spec, and a rollback finds the old one.
  */
 import { resolve } from 'node:path';
-import { readEnvFile, readNamedFile } from '../../../app/env-file.ts';
-import { entriesOf, isMap, valueAt } from '../../../base/raw-value.ts';
-import { digest, manifest, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf } from '../../../platform/kubernetes/objects/names.ts';
+import { readEnvFile, readNamedFile } from '../../../../spec/src/env-file.ts';
+import { entriesOf, isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
+import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
 
 export const UPLOADS_PART = 'uploaded-files';

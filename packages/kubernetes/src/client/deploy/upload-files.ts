@@ -1,11 +1,11 @@
 /** Uploads the objects with an application's files, ties them to its App, and removes those that are no longer used. */
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { alreadyExists } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES, typeOf } from '../../../kube/kube-object.ts';
-import { ownerOf, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS, namesOf } from '../../../platform/kubernetes/objects/names.ts';
-import type { AppObject, ConfigMap } from '../../../platform/kubernetes/observe/kinds.ts';
-import { stateEntryText } from '../../../platform/kubernetes/state/state-encoding.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { alreadyExists } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, typeOf } from '../../../../kube/src/kube-object.ts';
+import { ownerOf, type Manifest } from '../../platform/objects/manifest.ts';
+import { ANNOTATIONS, namesOf } from '../../platform/objects/names.ts';
+import type { AppObject, ConfigMap } from '../../platform/observe/kinds.ts';
+import { stateEntryText } from '../../platform/state/state-encoding.ts';
 import { appSelector } from '../app-pods.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
 import { UPLOADS_PART } from './service-files.ts';

@@ -1,12 +1,12 @@
 /** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
-import { defined } from '../../../base/defined.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
-import { isScaledByLoad } from '../../../platform/kubernetes/objects/service-objects.ts';
-import { INSTALL_METRICS_SERVER } from '../../../platform/kubernetes/observe/observe-scaling.ts';
-import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
-import type { Finding } from '../../finding.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { isScaledByLoad } from '../../platform/objects/service-objects.ts';
+import { INSTALL_METRICS_SERVER } from '../../platform/observe/observe-scaling.ts';
+import { podProblem } from '../../platform/observe/pod-problem.ts';
+import type { Finding } from '../../../../client/src/finding.ts';
 import { findApp } from '../app-access.ts';
 import { listPods } from '../app-pods.ts';
 import { statusOfApp } from '../app-status.ts';

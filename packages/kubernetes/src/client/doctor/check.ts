@@ -1,6 +1,6 @@
 /** The input of a cluster check. */
-import type { App } from '../../../app/model.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
 
 export interface CheckInput {
   readonly client: KubeClient;

@@ -1,24 +1,24 @@
 /** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
 import { join } from 'node:path';
-import { PACKAGE_FOLDER } from '../../../base/own-program.ts';
-import { shellWord } from '../../../base/shell-command.ts';
-import { OperationError, UserError } from '../../../base/errors.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
-import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
-import { ARCHITECTURE_LABEL, CONTROLLERS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
-import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
+import { PACKAGE_FOLDER } from '../../../../base/src/own-program.ts';
+import { shellWord } from '../../../../base/src/shell-command.ts';
+import { OperationError, UserError } from '../../../../base/src/errors.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { isForbidden, KubeUnreachable, parseObject } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { appCustomResourceDefinition } from '../../platform/crd/app-definition.ts';
+import { ARCHITECTURE_LABEL, CONTROLLERS, APP_LABEL } from '../../platform/objects/names.ts';
+import { differenceOf } from '../../platform/observe/difference.ts';
 import {
   isConditionTrue,
   unreachableNodes,
   type Deployment,
   type Node,
   type Pod,
-} from '../../../platform/kubernetes/observe/kinds.ts';
-import { sharedNodes } from '../../../platform/kubernetes/observe/placement.ts';
-import { clusterMismatch, describeVersions } from '../../../platform/version-mismatch.ts';
-import type { Finding } from '../../finding.ts';
+} from '../../platform/observe/kinds.ts';
+import { sharedNodes } from '../../platform/observe/placement.ts';
+import { clusterMismatch, describeVersions } from '../../../../engine/src/platform/version-mismatch.ts';
+import type { Finding } from '../../../../client/src/finding.ts';
 import { readVersions } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';

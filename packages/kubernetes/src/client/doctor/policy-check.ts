@@ -3,15 +3,15 @@
  * this connects from one new pod to another, whose policy allows only one of its two ports.
  */
 import { randomBytes } from 'node:crypto';
-import { OperationError } from '../../../base/errors.ts';
-import { pollUntil } from '../../../base/poll.ts';
-import { unlessForbidden } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { JOB_LABEL } from '../../../platform/kubernetes/jobs/observe-jobs.ts';
-import { APP_LABEL, CONTROLLERS, SERVICE_LABEL } from '../../../platform/kubernetes/objects/names.ts';
-import type { Job, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
-import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
-import type { Finding } from '../../finding.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { pollUntil } from '../../../../base/src/poll.ts';
+import { unlessForbidden } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { JOB_LABEL } from '../../platform/jobs/observe-jobs.ts';
+import { APP_LABEL, CONTROLLERS, SERVICE_LABEL } from '../../platform/objects/names.ts';
+import type { Job, Pod } from '../../platform/observe/kinds.ts';
+import { podProblem } from '../../platform/observe/pod-problem.ts';
+import type { Finding } from '../../../../client/src/finding.ts';
 import type { CheckInput } from './check.ts';
 import { clientJob, OUTCOMES, POD_SECONDS, probePolicy, serverJob } from './policy-probe.ts';
 

@@ -1,16 +1,16 @@
 /** The objects with which `doctor` tests NetworkPolicies. The server's Job owns the others and expires, so a killed test leaves nothing. Pure. */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../base/defined.ts';
-import { JOB_LABEL } from '../../../platform/kubernetes/jobs/observe-jobs.ts';
-import { OWN_SECURITY, ownResources } from '../../../platform/kubernetes/objects/container-settings.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { JOB_LABEL } from '../../platform/jobs/observe-jobs.ts';
+import { OWN_SECURITY, ownResources } from '../../platform/objects/container-settings.ts';
 import {
   manifest,
   ownerOf,
   type Manifest,
   type ManifestMeta,
-} from '../../../platform/kubernetes/objects/manifest.ts';
-import { podSpec } from '../../../platform/kubernetes/objects/pod.ts';
-import type { Job, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
+} from '../../platform/objects/manifest.ts';
+import { podSpec } from '../../platform/objects/pod.ts';
+import type { Job, Pod } from '../../platform/observe/kinds.ts';
 
 /** The client's exit codes. Node.js uses none of them. */
 export const OUTCOMES = { enforced: 0, open: 20, unreachable: 21 } as const;

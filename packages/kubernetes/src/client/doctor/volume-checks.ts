@@ -1,10 +1,10 @@
 /** Checks the application's volumes against the cluster's storage classes and its existing claims. */
-import type { App } from '../../../app/model.ts';
-import { UserError } from '../../../base/errors.ts';
-import { isForbidden, unlessForbidden } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import type { PersistentVolumeClaim } from '../../../platform/kubernetes/observe/kinds.ts';
-import { volumeClaims } from '../../../platform/kubernetes/volumes/volume-claims.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { isForbidden, unlessForbidden } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { PersistentVolumeClaim } from '../../platform/observe/kinds.ts';
+import { volumeClaims } from '../../platform/volumes/volume-claims.ts';
 import {
   changeProblems,
   classOf,
@@ -13,8 +13,8 @@ import {
   ownershipWarnings,
   sharingProblems,
   type Storage,
-} from '../../../platform/kubernetes/volumes/volume-problems.ts';
-import type { Finding } from '../../finding.ts';
+} from '../../platform/volumes/volume-problems.ts';
+import type { Finding } from '../../../../client/src/finding.ts';
 import { appSelector } from '../app-pods.ts';
 import type { CheckInput } from './check.ts';
 

@@ -1,7 +1,7 @@
 /** Reads which images an application's App names, and which its pods have pulled. */
-import { valueAt } from '../../../base/raw-value.ts';
-import { selectorOf } from '../../../platform/kubernetes/objects/names.ts';
-import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { selectorOf } from '../../platform/objects/names.ts';
+import type { Pod } from '../../platform/observe/kinds.ts';
 import { readApp } from '../app-access.ts';
 import { listPods } from '../app-pods.ts';
 import type { Cluster } from '../connection.ts';

@@ -1,6 +1,6 @@
 /** Gives every image of a spec its digest, from the file, the deployed App or its pods, in that order. Pure. */
-import { UserError } from '../../../base/errors.ts';
-import { isMap, keysOf, valueAt } from '../../../base/raw-value.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { isMap, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
 import type { Deployed } from './deployed-images.ts';
 
 type Spec = Readonly<Record<string, unknown>>;

@@ -1,13 +1,13 @@
 /** Keeps secrets out of an exported chart, which is meant to be committed. Messages name the key, and never its value. */
 import { resolve } from 'node:path';
-import { kindByContent } from '../../../app/build-context/file-kinds.ts';
-import { readNamedFile } from '../../../app/env-file.ts';
-import { UserError } from '../../../base/errors.ts';
-import { textDecoder } from '../../../base/file-text.ts';
-import { entriesOf, valueAt } from '../../../base/raw-value.ts';
-import { shellWord } from '../../../base/shell-command.ts';
-import { placeholderFile } from '../../../migration/files/placeholders.ts';
-import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
+import { kindByContent } from '../../../../init/src/build-context/file-kinds.ts';
+import { readNamedFile } from '../../../../spec/src/env-file.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { textDecoder } from '../../../../base/src/file-text.ts';
+import { entriesOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { shellWord } from '../../../../base/src/shell-command.ts';
+import { placeholderFile } from '../../../../migrator/src/files/placeholders.ts';
+import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { ClusterFile } from '../deploy/cluster-file.ts';
 
 /** A local file that a service's `files` names. */

@@ -1,9 +1,9 @@
 /** Follows one container's log across restarts and broken connections. */
-import { sleep } from '../../../base/sleep.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { KubeApiError } from '../../../kube/kube-error.ts';
-import { lines } from '../../../base/lines.ts';
-import type { LogLine } from '../../app-client.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { KubeApiError } from '../../../../kube/src/kube-error.ts';
+import { lines } from '../../../../base/src/lines.ts';
+import type { LogLine } from '../../../../client/src/app-client.ts';
 import { logPath, stampedLine, type LogSource } from './log-source.ts';
 
 export interface TailOptions {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ContainerStatus, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { ContainerStatus, Pod } from '../../platform/observe/kinds.ts';
 import { isSelected, logPath, logSources, stampedLine } from './log-source.ts';
 
 function container(name: string, state: ContainerStatus['state'] = { running: {} }): ContainerStatus {

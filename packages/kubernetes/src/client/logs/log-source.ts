@@ -1,7 +1,7 @@
 /** Lists the containers that have a log worth showing, and names them. Pure. */
-import { jobId } from '../../../app/jobs/job-id.ts';
-import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import type { ContainerStatus, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
+import { jobId } from '../../../../spec/src/jobs/job-id.ts';
+import { objectPath, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { ContainerStatus, Pod } from '../../platform/observe/kinds.ts';
 
 export interface LogSource {
   readonly namespace: string;

@@ -1,16 +1,16 @@
 /** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../../app/model.ts';
-import { neededSecrets } from '../../../app/needed-secrets.ts';
-import { UserError } from '../../../base/errors.ts';
-import { entriesOf, valueAt } from '../../../base/raw-value.ts';
-import { shellWord } from '../../../base/shell-command.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { generatedValues } from '../../../platform/kubernetes/objects/service-environment.ts';
-import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
-import type { Target } from '../../app-client.ts';
-import { isKept, requireKeepable } from '../../backup/copied-keys.ts';
-import { shellCredentials } from '../../backup/saved-secrets.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { entriesOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { shellWord } from '../../../../base/src/shell-command.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { generatedValues } from '../../platform/objects/service-environment.ts';
+import type { Secret } from '../../platform/observe/kinds.ts';
+import type { Target } from '../../../../client/src/app-client.ts';
+import { isKept, requireKeepable } from '../../../../client/src/backup/copied-keys.ts';
+import { shellCredentials } from '../../../../client/src/backup/saved-secrets.ts';
 import { findApp } from '../app-access.ts';
 import type { ClusterApp } from '../connection.ts';
 import { loadClusterFile } from '../deploy/cluster-file.ts';

@@ -1,12 +1,12 @@
 /** Writes an archive's values into the Secrets that the controller has generated. */
-import type { ApplicationState } from '../../../backup/archive/application-state.ts';
-import { isNotFound } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
-import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../../platform/kubernetes/objects/backup-objects.ts';
-import { manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf, namesOf } from '../../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { ApplicationState } from '../../../../backup/src/archive/application-state.ts';
+import { isNotFound } from '../../../../kube/src/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { clusterCheckpoints } from '../../platform/ledger-checkpoints.ts';
+import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../platform/objects/backup-objects.ts';
+import { manifest } from '../../platform/objects/manifest.ts';
+import { labelsOf, namesOf } from '../../platform/objects/names.ts';
+import type { Secret } from '../../platform/observe/kinds.ts';
 import { listPods } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';
 

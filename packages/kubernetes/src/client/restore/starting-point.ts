@@ -1,8 +1,8 @@
 /** Decides what a restore has to do about the App that it finds, or does not find. Pure. */
-import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/messages.ts';
-import { isDataLost } from '../../../database/recovery/lost-data.ts';
-import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
+import { isDataLost } from '../../../../mariadb-ha/src/recovery/lost-data.ts';
+import { ANNOTATIONS } from '../../platform/objects/names.ts';
+import type { AppObject } from '../../platform/observe/kinds.ts';
 import { statusOfApp } from '../app-status.ts';
 
 /** Returns the hold with which a restore keeps the App from starting, if it has one. */

@@ -5,10 +5,10 @@
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import { errorCode } from '../../base/errors.ts';
-import { sendRequest, type HttpRequest } from '../../base/http-request.ts';
+import { errorCode } from '../../../../base/src/errors.ts';
+import { sendRequest, type HttpRequest } from '../../../../base/src/http-request.ts';
 import { readDrainState, readSlots, type RouterDrainState } from './drain-verdict.ts';
-import type { DrainSettings } from '../../platform/kubernetes/objects/drain-settings.ts';
+import type { DrainSettings } from '../../platform/objects/drain-settings.ts';
 
 /** These duplicate `PORTS.state` and `TOKEN_HEADER`, because importing them would load more modules. */
 const STATE_PORT = 8081;

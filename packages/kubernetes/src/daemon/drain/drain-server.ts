@@ -9,14 +9,14 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
-import { sleepOrThrow } from '../../base/sleep.ts';
-import type { Log } from '../../base/log.ts';
+import { sleepOrThrow } from '../../../../base/src/sleep.ts';
+import type { Log } from '../../../../base/src/log.ts';
 import { requestRelease, fetchSlotCount, fetchRouterStates } from './drain-requests.ts';
 import {
   maxDrainTime,
   RELEASE_TIMEOUT_MS,
   type DrainSettings,
-} from '../../platform/kubernetes/objects/drain-settings.ts';
+} from '../../platform/objects/drain-settings.ts';
 import { describePoll, isDrained, unanswered, type DrainPoll } from './drain-verdict.ts';
 
 export const DRAIN_PORT = 9000;

@@ -1,7 +1,7 @@
 /** `holdfast drain` is the sidecar that delays the shutdown of a stateful pod until its users have left. */
-import { createLogger } from '../../base/log.ts';
-import { drainSettings } from '../../platform/kubernetes/objects/drain-settings.ts';
-import type { DaemonContext } from '../context.ts';
+import { createLogger } from '../../../../base/src/log.ts';
+import { drainSettings } from '../../platform/objects/drain-settings.ts';
+import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import { serveDrain } from './drain-server.ts';
 
 /** Runs until it is signalled. Its settings come from the environment. */

@@ -1,18 +1,18 @@
 /** Connects a notifier to each App that has `notify`, for one term of the leader. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Notify } from '../../app/model.ts';
-import { unknownContextFlags } from '../../base/advice.ts';
-import { defined } from '../../base/defined.ts';
-import type { LogLevel } from '../../base/log.ts';
-import { callUrl } from '../../controller/notify/call-url.ts';
-import { Notifier } from '../../controller/notify/notifier.ts';
-import type { ReconcileResult } from '../../controller/reconcile.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { keyOf } from '../../kube/kube-object.ts';
-import { ANNOTATIONS } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { notificationStore, secretValue } from '../../platform/kubernetes/state/notification-store.ts';
-import type { NotifyStatus } from '../../platform/status.ts';
+import type { Notify } from '../../../../spec/src/model.ts';
+import { unknownContextFlags } from '../../../../base/src/advice.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { LogLevel } from '../../../../base/src/log.ts';
+import { callUrl } from '../../../../engine/src/controller/notify/call-url.ts';
+import { Notifier } from '../../../../engine/src/controller/notify/notifier.ts';
+import type { ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { keyOf } from '../../../../kube/src/kube-object.ts';
+import { ANNOTATIONS } from '../../platform/objects/names.ts';
+import type { AppObject } from '../../platform/observe/kinds.ts';
+import { notificationStore, secretValue } from '../../platform/state/notification-store.ts';
+import type { NotifyStatus } from '../../../../engine/src/platform/status.ts';
 
 interface Dependencies {
   readonly client: KubeClient;

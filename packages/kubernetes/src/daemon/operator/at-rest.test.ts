@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimulatedController } from '../../../test/simulation/simulated-controller.ts';
 import { APP, Simulation } from '../../../test/simulation/simulation.ts';
-import { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
+import { ReconcileCache } from '../../platform/reconcile-cache.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -1,8 +1,8 @@
 /** The operator's metrics. Only the leader reports Apps, so that no series exists twice. */
-import { defineMetrics, exposition, withLabels, type Sample } from '../../base/metrics/exposition.ts';
-import { ReconcileCounts } from '../../controller/reconcile-counts.ts';
-import type { ReconcileResult } from '../../controller/reconcile.ts';
-import { stateMetrics, statusMetrics } from '../../controller/status-metrics.ts';
+import { defineMetrics, exposition, withLabels, type Sample } from '../../../../base/src/metrics/exposition.ts';
+import { ReconcileCounts } from '../../../../engine/src/controller/reconcile-counts.ts';
+import type { ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
+import { stateMetrics, statusMetrics } from '../../../../engine/src/controller/status-metrics.ts';
 
 const samples = defineMetrics({ holdfast_controller_leader: 'Whether this replica is the leader.' });
 

@@ -1,38 +1,38 @@
 /** Reconciles one App, reports its status and Events, and decides when to requeue it. */
-import { unknownContextFlags } from '../../base/advice.ts';
-import { messageOf } from '../../base/errors.ts';
-import type { LogLevel } from '../../base/log.ts';
-import { withoutQuotes } from '../../base/quoted-text.ts';
-import type { CanaryWatch } from '../../controller/canary/watch.ts';
-import { published, conditionsOf } from '../../controller/conditions.ts';
-import type { LoadScaling } from '../../controller/load-scaling.ts';
-import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { keyOf } from '../../kube/kube-object.ts';
-import type { SingleAgents } from '../../platform/kubernetes/database/single-agents.ts';
-import type { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
-import type { ClusterResolvedApp } from '../../platform/kubernetes/objects/resolved-app.ts';
-import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
-import type { UnreadyProbes } from '../../platform/kubernetes/observe/unready-probes.ts';
-import type { PerApp } from '../../platform/kubernetes/per-app.ts';
-import type { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
-import type { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
-import { adoptRelease } from '../../platform/kubernetes/state/helm-release.ts';
-import { eventOf } from '../../platform/kubernetes/status/event-of-step.ts';
-import { writeEvent, type AppEvent } from '../../platform/kubernetes/status/events.ts';
+import { unknownContextFlags } from '../../../../base/src/advice.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import type { LogLevel } from '../../../../base/src/log.ts';
+import { withoutQuotes } from '../../../../base/src/quoted-text.ts';
+import type { CanaryWatch } from '../../../../engine/src/controller/canary/watch.ts';
+import { published, conditionsOf } from '../../../../engine/src/controller/conditions.ts';
+import type { LoadScaling } from '../../../../engine/src/controller/load-scaling.ts';
+import { reconcile, type ReconcileInput, type ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { keyOf } from '../../../../kube/src/kube-object.ts';
+import type { SingleAgents } from '../../platform/database/single-agents.ts';
+import type { ClusterSessions } from '../../platform/handoff/cluster-sessions.ts';
+import type { ClusterResolvedApp } from '../../platform/objects/resolved-app.ts';
+import type { AppObject, Condition } from '../../platform/observe/kinds.ts';
+import type { UnreadyProbes } from '../../platform/observe/unready-probes.ts';
+import type { PerApp } from '../../platform/per-app.ts';
+import type { ReconcileCache } from '../../platform/reconcile-cache.ts';
+import type { ConfirmedRouters } from '../../platform/routers/confirmed-routers.ts';
+import { adoptRelease } from '../../platform/state/helm-release.ts';
+import { eventOf } from '../../platform/status/event-of-step.ts';
+import { writeEvent, type AppEvent } from '../../platform/status/events.ts';
 import {
   backupEvents,
   jobEvents,
   lossEvents,
   roleEvents,
-} from '../../platform/kubernetes/status/status-events.ts';
-import { reportStatus } from '../../platform/kubernetes/status/report-status.ts';
-import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
-import type { ServiceStatus, Status } from '../../platform/status.ts';
-import { componentOfStep, describeStep, type ClusterStep } from '../../platform/step.ts';
-import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
-import type { LoadSampler } from '../../scaling/load-sampler.ts';
-import type { ReleaseStep } from '../../release/state.ts';
+} from '../../platform/status/status-events.ts';
+import { reportStatus } from '../../platform/status/report-status.ts';
+import { timelineEvents, type LastPrimary } from '../../platform/status/timeline-events.ts';
+import type { ServiceStatus, Status } from '../../../../engine/src/platform/status.ts';
+import { componentOfStep, describeStep, type ClusterStep } from '../../../../engine/src/platform/step.ts';
+import { SAMPLE_MS } from '../../../../engine/src/scaling/canary/compare.ts';
+import type { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
+import type { ReleaseStep } from '../../../../engine/src/release/state.ts';
 import type { AppNotifications } from './app-notifications.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */

@@ -2,34 +2,34 @@
  * The operator's main loop: it fills the cache, waits to become the leader, and then reconciles every App from a work
  * queue.
  */
-import { messageOf } from '../../base/errors.ts';
-import type { LoopProgress } from '../../base/liveness/loop-progress.ts';
-import { LoadScaling } from '../../controller/load-scaling.ts';
-import { KeyedQueue } from '../../kube/watch/keyed-queue.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { alreadyExists, isConflict, isNotFound } from '../../kube/kube-error.ts';
-import { keyOf } from '../../kube/kube-object.ts';
-import { lead } from '../../kube/election/leader-election.ts';
-import { reconcileInputs, type ReconcileServices } from '../../platform/kubernetes/reconcile-inputs.ts';
-import { ClusterCache } from '../../platform/kubernetes/cluster-cache.ts';
-import { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
-import { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
-import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database/upgrade-queue.ts';
-import { SingleAgents, type FetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
-import { probeNamespace, TerminatingNamespaces } from '../../platform/kubernetes/terminating-namespaces.ts';
-import { slowWriteSeconds } from '../../platform/kubernetes/nodes/cluster-warnings.ts';
-import { PodWithdrawer } from '../../platform/kubernetes/nodes/pod-withdrawer.ts';
-import type { NodeWatch } from '../../platform/kubernetes/nodes/node-watch.ts';
-import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { PerApp } from '../../platform/kubernetes/per-app.ts';
-import { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
-import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
-import { LoadSampler } from '../../scaling/load-sampler.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import type { LoopProgress } from '../../../../base/src/liveness/loop-progress.ts';
+import { LoadScaling } from '../../../../engine/src/controller/load-scaling.ts';
+import { KeyedQueue } from '../../../../kube/src/watch/keyed-queue.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { alreadyExists, isConflict, isNotFound } from '../../../../kube/src/kube-error.ts';
+import { keyOf } from '../../../../kube/src/kube-object.ts';
+import { lead } from '../../../../kube/src/election/leader-election.ts';
+import { reconcileInputs, type ReconcileServices } from '../../platform/reconcile-inputs.ts';
+import { ClusterCache } from '../../platform/cluster-cache.ts';
+import { ClusterSessions } from '../../platform/handoff/cluster-sessions.ts';
+import { ConfirmedRouters } from '../../platform/routers/confirmed-routers.ts';
+import { DatabaseUpgradeQueue } from '../../platform/database/upgrade-queue.ts';
+import { SingleAgents, type FetchAgentReport } from '../../platform/database/single-agents.ts';
+import { probeNamespace, TerminatingNamespaces } from '../../platform/terminating-namespaces.ts';
+import { slowWriteSeconds } from '../../platform/nodes/cluster-warnings.ts';
+import { PodWithdrawer } from '../../platform/nodes/pod-withdrawer.ts';
+import type { NodeWatch } from '../../platform/nodes/node-watch.ts';
+import { CONTROLLER_LEASE } from '../../platform/objects/names.ts';
+import type { AppObject } from '../../platform/observe/kinds.ts';
+import { PerApp } from '../../platform/per-app.ts';
+import { ReconcileCache } from '../../platform/reconcile-cache.ts';
+import { UnreadyProbes, type SendProbe } from '../../platform/observe/unready-probes.ts';
+import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
 import { AppNotifications } from './app-notifications.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
-import { CanaryWatch } from '../../controller/canary/watch.ts';
+import { CanaryWatch } from '../../../../engine/src/controller/canary/watch.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;

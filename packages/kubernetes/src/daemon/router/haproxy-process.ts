@@ -2,12 +2,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { haproxyArguments } from '../../routing/router/config/haproxy-config.ts';
-import { requireProgram } from '../../base/programs.ts';
-import type { Log, LogLevel } from '../../base/log.ts';
-import { ChildWatch } from '../../base/liveness/child-watch.ts';
-import { masterSocket, masterSocketArguments, probeHaproxy } from '../../base/liveness/probes.ts';
-import { PROCESSES } from '../../platform/components.ts';
+import { haproxyArguments } from '../../../../router/src/router/config/haproxy-config.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import type { Log, LogLevel } from '../../../../base/src/log.ts';
+import { ChildWatch } from '../../../../base/src/liveness/child-watch.ts';
+import { masterSocket, masterSocketArguments, probeHaproxy } from '../../../../base/src/liveness/probes.ts';
+import { PROCESSES } from '../../../../engine/src/platform/components.ts';
 
 export interface HaproxyProcessOptions {
   /** The folder with its maps. */

@@ -1,12 +1,12 @@
 /** `holdfast router` is the main process of a router pod. */
-import { messageOf } from '../../base/errors.ts';
-import { createLogger, type Log } from '../../base/log.ts';
-import { inClusterConnection, type Environment } from '../../kube/config/connection.ts';
-import { KubeClient } from '../../kube/kube-client.ts';
-import type { KubeObject } from '../../kube/kube-object.ts';
-import { Informer } from '../../kube/watch/informer.ts';
-import { routerSettings } from '../../platform/kubernetes/objects/router-settings.ts';
-import type { DaemonContext } from '../context.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import { createLogger, type Log } from '../../../../base/src/log.ts';
+import { inClusterConnection, type Environment } from '../../../../kube/src/config/connection.ts';
+import { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { Informer } from '../../../../kube/src/watch/informer.ts';
+import { routerSettings } from '../../platform/objects/router-settings.ts';
+import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import type { Watched, WatchObjects, WatchSelector } from './router-source.ts';
 import { runRouter } from './run-router.ts';
 

@@ -1,20 +1,20 @@
 /** Implements the state API's queries with live data from HAProxy. */
-import { OperationError } from '../../base/errors.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
 import type {
   HaproxyRouter,
   ObservedBackend,
   ObservedRouter,
-} from '../../routing/router/runtime/haproxy-router.ts';
+} from '../../../../router/src/router/runtime/haproxy-router.ts';
 import type {
   RoutedInstanceState,
   RoutedServerState,
   RouterState,
-} from '../../routing/router/router-state.ts';
-import type { SharedStickTables } from '../../routing/router/runtime/shared-stick-tables.ts';
+} from '../../../../router/src/router/router-state.ts';
+import type { SharedStickTables } from '../../../../router/src/router/runtime/shared-stick-tables.ts';
 import { structureOf } from './router-steps.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
 import type { RouterQueries } from './state-api.ts';
-import type { DrainProgress } from '../../routing/router/runtime/maintenance-drain.ts';
+import type { DrainProgress } from '../../../../router/src/router/runtime/maintenance-drain.ts';
 
 export interface RouterQueryDependencies {
   readonly haproxy: HaproxyRouter;

@@ -3,25 +3,25 @@
  * table, and the EndpointSlices. The last known state is kept while the API is unreachable, a table never goes back to
  * an older epoch, and corrupt data never replaces good data.
  */
-import { tlsSecrets } from '../../app/tls-secrets.ts';
-import { messageOf } from '../../base/errors.ts';
-import type { Log } from '../../base/log.ts';
-import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
-import { APP_LABEL, namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
-import type { OwnerTable } from '../../routing/owner-table.ts';
+import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import type { Log } from '../../../../base/src/log.ts';
+import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../../kube/src/kube-object.ts';
+import { APP_LABEL, namesOf } from '../../platform/objects/names.ts';
+import type { ConfigMap } from '../../platform/observe/kinds.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
 import {
   decodeStructure,
   decodeTableText,
   STRUCTURE_KEY,
   TABLE_KEY,
   type PublishedStructure,
-} from '../../routing/router/published-structure.ts';
-import type { Certificate } from '../../routing/router/certificate.ts';
-import { certificateOf, type TlsSecret } from '../../platform/kubernetes/objects/router-certificate.ts';
-import type { EndpointSlice } from '../../kube/endpoint-slice.ts';
+} from '../../../../router/src/router/published-structure.ts';
+import type { Certificate } from '../../../../router/src/router/certificate.ts';
+import { certificateOf, type TlsSecret } from '../../platform/objects/router-certificate.ts';
+import type { EndpointSlice } from '../../../../kube/src/endpoint-slice.ts';
 import { endpointsOf, peersOf } from './endpoint-slices.ts';
-import type { RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
+import type { RouterSettings } from '../../platform/objects/router-settings.ts';
 import type { RouterView } from './router-view.ts';
 
 /** A watched copy of some objects, such as an `Informer`. */

@@ -3,17 +3,17 @@
  * except the probes, the metrics and the report needs the application's internal token.
  */
 import { Hono } from 'hono';
-import { isSameSecret } from '../../base/digest.ts';
-import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
-import { liveText, STALLED_TEXT } from '../../base/liveness/silence-text.ts';
-import type { Traffic } from '../../platform/history/traffic-recorder.ts';
-import type { RouterReport } from '../../routing/router/router-report.ts';
+import { isSameSecret } from '../../../../base/src/digest.ts';
+import { METRICS_CONTENT_TYPE } from '../../../../base/src/metrics/exposition.ts';
+import { liveText, STALLED_TEXT } from '../../../../base/src/liveness/silence-text.ts';
+import type { Traffic } from '../../../../engine/src/platform/history/traffic-recorder.ts';
+import type { RouterReport } from '../../../../router/src/router/router-report.ts';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
   type RouterState,
   type VersionCounters,
-} from '../../routing/router/router-state.ts';
+} from '../../../../router/src/router/router-state.ts';
 
 /** The queries behind the API. Each rejects while HAProxy does not respond. */
 export interface RouterQueries {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OwnerTable } from '../../routing/owner-table.ts';
-import { equallyWeighted } from '../../routing/tables/member.ts';
-import { steadyTable } from '../../routing/tables/steady.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { equallyWeighted } from '../../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../../router/src/tables/steady.ts';
 import { TABLE_OWNER_WAIT_MS, TableTracker } from './table-tracker.ts';
 
 /** Returns successive tables of one service with these owners. */

@@ -3,10 +3,10 @@
  * HAProxy requests a sync only once, at startup. So a new router waits until the others list it and are synced
  * themselves.
  */
-import { inUrl } from '../../base/host-and-port.ts';
-import { sleepOrThrow } from '../../base/sleep.ts';
-import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { routerState, TOKEN_HEADER, type RouterState } from '../../routing/router/router-state.ts';
+import { inUrl } from '../../../../base/src/host-and-port.ts';
+import { sleepOrThrow } from '../../../../base/src/sleep.ts';
+import { PORTS } from '../../platform/objects/names.ts';
+import { routerState, TOKEN_HEADER, type RouterState } from '../../../../router/src/router/router-state.ts';
 import type { RouterPeer } from './router-view.ts';
 
 const REQUEST_TIMEOUT_MS = 1_000;

@@ -8,11 +8,11 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { errorCode, messageOf } from '../../base/errors.ts';
-import { sendRequest } from '../../base/http-request.ts';
-import type { Log } from '../../base/log.ts';
-import { sleep, untilTick } from '../../base/sleep.ts';
-import { ADDRESS_PATH } from '../../platform/kubernetes/objects/sql-proxy-settings.ts';
+import { errorCode, messageOf } from '../../../../base/src/errors.ts';
+import { sendRequest } from '../../../../base/src/http-request.ts';
+import type { Log } from '../../../../base/src/log.ts';
+import { sleep, untilTick } from '../../../../base/src/sleep.ts';
+import { ADDRESS_PATH } from '../../platform/objects/sql-proxy-settings.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -1,18 +1,18 @@
 /** Runs the SQL proxy for the one account of a pod, and serves its metrics and its probe. */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
-import type { Log } from '../../base/log.ts';
-import { respondWhenLive } from '../../base/liveness/live-server.ts';
-import { LIVE_PATH } from '../../base/liveness/silence-text.ts';
-import { migratorUser } from '../../database/accounts.ts';
-import { passwordHashes } from '../../database/proxy/protocol/handshake.ts';
-import { remoteNews } from '../../database/proxy/routing/remote-news.ts';
-import { Routes } from '../../database/proxy/routing/routes.ts';
-import { SqlProxy } from '../../database/proxy/sql-proxy.ts';
-import { VERSION_LENGTH } from '../../database/proxy/statistics/instance-label.ts';
-import { sendReport } from '../../database/proxy/statistics/remote-reports.ts';
-import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { PROXY_HOST, type SqlProxySettings } from '../../platform/kubernetes/objects/sql-proxy-settings.ts';
+import type { Log } from '../../../../base/src/log.ts';
+import { respondWhenLive } from '../../../../base/src/liveness/live-server.ts';
+import { LIVE_PATH } from '../../../../base/src/liveness/silence-text.ts';
+import { migratorUser } from '../../../../mariadb/src/accounts.ts';
+import { passwordHashes } from '../../../../sql-proxy/src/protocol/handshake.ts';
+import { remoteNews } from '../../../../sql-proxy/src/routing/remote-news.ts';
+import { Routes } from '../../../../sql-proxy/src/routing/routes.ts';
+import { SqlProxy } from '../../../../sql-proxy/src/sql-proxy.ts';
+import { VERSION_LENGTH } from '../../../../sql-proxy/src/statistics/instance-label.ts';
+import { sendReport } from '../../../../sql-proxy/src/statistics/remote-reports.ts';
+import { PORTS } from '../../platform/objects/names.ts';
+import { PROXY_HOST, type SqlProxySettings } from '../../platform/objects/sql-proxy-settings.ts';
 import { addressBehind, addressesOf, keepSeeding } from './find-agents.ts';
 
 const clock = (): number => performance.now();
@@ -81,8 +81,8 @@ export async function serveSqlProxy(
 
 /** The code is loaded at the first scrape, because its memory is paid for in every pod. */
 async function respondWithMetrics(proxy: SqlProxy, response: ServerResponse): Promise<void> {
-  const { exposition, METRICS_CONTENT_TYPE } = await import('../../base/metrics/exposition.ts');
-  const { proxyMetrics } = await import('../../database/proxy/proxy-metrics.ts');
+  const { exposition, METRICS_CONTENT_TYPE } = await import('../../../../base/src/metrics/exposition.ts');
+  const { proxyMetrics } = await import('../../../../sql-proxy/src/proxy-metrics.ts');
   const text = await exposition(proxyMetrics(proxy.counts));
   response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text);
 }

@@ -2,19 +2,19 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { UserSecrets } from '../../../backup/archive/application-state.ts';
-import type { ClaimStore } from '../../../backup/archive/writer-claim.ts';
-import type { Installation } from '../../../backup/installation.ts';
-import type { BackupSettings } from '../../../backup/settings.ts';
-import { textIn, type Environment } from '../../../base/environment.ts';
-import { readIfThere } from '../../../base/files.ts';
-import { groupCertificate } from '../../../database/agent/account-files.ts';
-import type { BackupServer } from '../../../database/backup/backup-server.ts';
-import { remoteServer } from '../../../database/backup/remote-server.ts';
-import { inClusterConnection } from '../../../kube/config/connection.ts';
-import { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { replaceAll } from '../../../ledger/checkpoint-store.ts';
+import type { UserSecrets } from '../../../../backup/src/archive/application-state.ts';
+import type { ClaimStore } from '../../../../backup/src/archive/writer-claim.ts';
+import type { Installation } from '../../../../backup/src/installation.ts';
+import type { BackupSettings } from '../../../../backup/src/settings.ts';
+import { textIn, type Environment } from '../../../../base/src/environment.ts';
+import { readIfThere } from '../../../../base/src/files.ts';
+import { groupCertificate } from '../../../../mariadb-ha/src/agent/account-files.ts';
+import type { BackupServer } from '../../../../mariadb-ha/src/backup/backup-server.ts';
+import { remoteServer } from '../../../../mariadb-ha/src/backup/remote-server.ts';
+import { inClusterConnection } from '../../../../kube/src/config/connection.ts';
+import { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { replaceAll } from '../../../../ledger/src/checkpoint-store.ts';
 import { clusterCheckpoints } from '../ledger-checkpoints.ts';
 import {
   AGENT_CERTIFICATE,

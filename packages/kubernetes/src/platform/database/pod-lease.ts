@@ -1,10 +1,10 @@
 /** Gives a database pod access to the lease through its service account. */
-import { messageOf } from '../../../base/errors.ts';
-import type { Log } from '../../../base/log.ts';
-import { inClusterConnection, type Environment } from '../../../kube/config/connection.ts';
-import { Informer } from '../../../kube/watch/informer.ts';
-import { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { messageOf } from '../../../../base/src/errors.ts';
+import type { Log } from '../../../../base/src/log.ts';
+import { inClusterConnection, type Environment } from '../../../../kube/src/config/connection.ts';
+import { Informer } from '../../../../kube/src/watch/informer.ts';
+import { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCompact } from '../../../routing/handoff/compact-table.ts';
-import type { ReplicatedTable } from '../../../routing/handoff/replicated-table.ts';
-import { draftOf, tableFromDraft } from '../../../routing/handoff/table-draft.ts';
-import { TABLE_KEY } from '../../../routing/router/published-structure.ts';
-import { givingInstance } from '../../../../test/support/giving-instance.ts';
+import { encodeCompact } from '../../../../router/src/handoff/compact-table.ts';
+import type { ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
+import { draftOf, tableFromDraft } from '../../../../router/src/handoff/table-draft.ts';
+import { TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
+import { givingInstance } from '../../../../sessions/test/giving-instance.ts';
 import { AppSessions, type SessionInput } from './app-sessions.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 

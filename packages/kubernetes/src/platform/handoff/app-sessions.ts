@@ -3,21 +3,21 @@
  * in the background. Its in-memory state is only a cache: the tables are stored in the cluster, and each write has the
  * previous table's version as its precondition.
  */
-import { defined } from '../../../base/defined.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { sleep } from '../../../base/sleep.ts';
-import { unownedTable } from '../../../routing/handoff/after-handoff.ts';
-import { encodeCompact } from '../../../routing/handoff/compact-table.ts';
-import { isReplicated } from '../../../routing/handoff/replicated-table.ts';
-import type { HandoffStep } from '../../../routing/handoff/next-change.ts';
-import { SessionWatch, type PollResult } from '../../../routing/handoff/session-watch.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../../routing/router/published-structure.ts';
-import type { Member } from '../../../protocol/handoff-table.ts';
-import { HandoffCoordinator, type StoreTable } from '../../handoff/coordinator.ts';
-import { drainingMembers } from '../../handoff/draining-members.ts';
-import type { HandoffActivity, InstanceObservation } from '../../observation.ts';
-import type { PublishTableStep, SessionStep } from '../../step.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { unownedTable } from '../../../../router/src/handoff/after-handoff.ts';
+import { encodeCompact } from '../../../../router/src/handoff/compact-table.ts';
+import { isReplicated } from '../../../../router/src/handoff/replicated-table.ts';
+import type { HandoffStep } from '../../../../router/src/handoff/next-change.ts';
+import { SessionWatch, type PollResult } from '../../../../router/src/handoff/session-watch.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { decodeStoredText, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
+import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
+import { HandoffCoordinator, type StoreTable } from '../../../../engine/src/platform/handoff/coordinator.ts';
+import { drainingMembers } from '../../../../engine/src/platform/handoff/draining-members.ts';
+import type { HandoffActivity, InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import type { PublishTableStep, SessionStep } from '../../../../engine/src/platform/step.ts';
 import { ConnectionWatch } from './connection-watch.ts';
 import {
   digestOf,

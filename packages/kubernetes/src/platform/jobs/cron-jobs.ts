@@ -1,10 +1,10 @@
 /** The CronJobs of an application, and the Job of a manual run. Pure. */
 import type { CronJobSpec } from 'kubernetes-types/batch/v1.js';
-import { jobId } from '../../../app/jobs/job-id.ts';
-import { kubernetesSchedule } from '../../../app/jobs/schedule-syntax.ts';
-import type { App, ScheduledJob, Service } from '../../../app/model.ts';
-import { defined } from '../../../base/defined.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
+import { jobId } from '../../../../spec/src/jobs/job-id.ts';
+import { kubernetesSchedule } from '../../../../spec/src/jobs/schedule-syntax.ts';
+import type { App, ScheduledJob, Service } from '../../../../spec/src/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { seconds } from '../objects/container-settings.ts';
 import {
   digest,

@@ -1,10 +1,10 @@
 /** Converts CronJobs, their Jobs and their pods into observations. Pure. */
-import { jobId } from '../../../app/jobs/job-id.ts';
-import type { App } from '../../../app/model.ts';
-import { defined } from '../../../base/defined.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import type { JobObservation, JobResult, JobRun } from '../../job-status.ts';
-import { TIMED_OUT } from '../../job-results.ts';
+import { jobId } from '../../../../spec/src/jobs/job-id.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import type { JobObservation, JobResult, JobRun } from '../../../../engine/src/platform/job-status.ts';
+import { TIMED_OUT } from '../../../../engine/src/platform/job-results.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import {
   conditionOf,

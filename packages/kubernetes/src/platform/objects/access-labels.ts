@@ -2,8 +2,8 @@
  * The labels that keep a service's pods from the database and the ledger. They are on the pods and not in the policies, so a release
  * that gives up its account does not cut off the previous one. Pure.
  */
-import type { Service } from '../../../app/model.ts';
-import { hasDatabaseAccount, ledgerAccessOf } from '../../../app/service-access.ts';
+import type { Service } from '../../../../spec/src/model.ts';
+import { hasDatabaseAccount, ledgerAccessOf } from '../../../../spec/src/service-access.ts';
 
 export const NO_DATABASE_LABEL = 'holdfast.dev/no-database';
 export const NO_LEDGER_LABEL = 'holdfast.dev/no-ledger';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import { routerSettings } from './router-settings.ts';
 
 interface Container {

@@ -1,11 +1,11 @@
 /** Renders all Kubernetes objects of an application. Pure. */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../base/defined.ts';
-import type { App, Service } from '../../../app/model.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { parseJson } from '../../../base/or-undefined.ts';
-import type { DatabaseLease } from '../../../database/cluster/lease.ts';
-import type { OwnerReference } from '../../../kube/kube-object.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
 import { jobObjects } from '../jobs/cron-jobs.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { onOneNode } from '../volumes/one-node.ts';
@@ -32,7 +32,7 @@ import {
   canaryDeployment,
   isScaledByLoad,
 } from './service-objects.ts';
-import { isHeld, sideBySide, type Serving } from '../../../release/serving.ts';
+import { isHeld, sideBySide, type Serving } from '../../../../engine/src/release/serving.ts';
 import { awaitsOldVersion, type Occupant } from './recreate.ts';
 
 /** The inputs of rendering other than the application itself. */

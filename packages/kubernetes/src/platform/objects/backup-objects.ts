@@ -1,15 +1,15 @@
 /** The objects of an application's backups: one pod that follows the database, and a volume if the archive is a folder. Pure. */
 import { posix } from 'node:path';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.js';
-import { isBucket } from '../../../backup/store/location.ts';
-import type { App, Backup } from '../../../app/model.ts';
-import { NOT_RESTORED_YET, stagingCopyOf } from '../../../backup/messages.ts';
-import { neededSecrets } from '../../../app/needed-secrets.ts';
-import { backupSettings } from '../../backup-settings.ts';
-import { SETTINGS_VARIABLE, type BackupSettings } from '../../../backup/settings.ts';
-import { credentialKeys } from '../../../backup/store/store-variables.ts';
-import { defined } from '../../../base/defined.ts';
-import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
+import { isBucket } from '../../../../backup/src/store/location.ts';
+import type { App, Backup } from '../../../../spec/src/model.ts';
+import { NOT_RESTORED_YET, stagingCopyOf } from '../../../../backup/src/messages.ts';
+import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
+import { backupSettings } from '../../../../engine/src/platform/backup-settings.ts';
+import { SETTINGS_VARIABLE, type BackupSettings } from '../../../../backup/src/settings.ts';
+import { credentialKeys } from '../../../../backup/src/store/store-variables.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { GROUP_CERTIFICATE } from '../../../../mariadb/src/group-certificate.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { agentCertificateName } from '../volumes/agent-protocol.ts';
 import {

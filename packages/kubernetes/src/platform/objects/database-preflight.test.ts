@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL } from '../../../../test/simulation/rendered.ts';
-import type { ManagedDatabase } from '../../../app/model.ts';
-import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
+import { FULL } from '../../../test/simulation/rendered.ts';
+import type { ManagedDatabase } from '../../../../spec/src/model.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { databasePreflightJob, type DatabaseChange } from './database-preflight.ts';
 
 function set(image: string, cpu: string, memory: string): KubeObject {

@@ -4,13 +4,13 @@
  * scheduled: it runs on the old server's node and requests the additional resources. Pure.
  */
 import type { Container } from 'kubernetes-types/core/v1.js';
-import type { App, ManagedDatabase } from '../../../app/model.ts';
-import { defined } from '../../../base/defined.ts';
-import { EXIT_USER } from '../../../base/errors.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { PREFLIGHT_VARIABLE, type PreflightRequest } from '../../../database/server/preflight-request.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
-import { quantity } from '../../../kube/quantity.ts';
+import type { App, ManagedDatabase } from '../../../../spec/src/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { EXIT_USER } from '../../../../base/src/errors.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { PREFLIGHT_VARIABLE, type PreflightRequest } from '../../../../mariadb-ha/src/server/preflight-request.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { quantity } from '../../../../kube/src/quantity.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 
 /** Returns a pod's grace period in seconds, and its drain sidecar's drain time. */
 function timesOf(service: object): [unknown, unknown] {

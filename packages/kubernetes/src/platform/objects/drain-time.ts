@@ -1,6 +1,6 @@
 /** The effective drain time of an instance on Kubernetes. Pure. */
-import type { Service } from '../../../app/model.ts';
-import { KILL_MARGIN_MS } from '../../../scaling/kill-margin.ts';
+import type { Service } from '../../../../spec/src/model.ts';
+import { KILL_MARGIN_MS } from '../../../../engine/src/scaling/kill-margin.ts';
 import { RELEASE_TIMEOUT_MS } from './drain-settings.ts';
 
 /** By default, node autoscalers wait this many ms for a pod before they kill it. */

@@ -1,7 +1,7 @@
 /** The resources that the migration pod provides for the shadow database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 
 interface Container {
   readonly name: string;

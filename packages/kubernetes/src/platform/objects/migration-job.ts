@@ -1,6 +1,6 @@
 /** The Jobs that apply a migration set, one for each phase. A Job is named after its set and never modified. Pure. */
-import type { App } from '../../../app/model.ts';
-import { hasSeveralServers } from '../../../database/several-servers.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
 import {
   migrationFiles,
   migratorContainer,

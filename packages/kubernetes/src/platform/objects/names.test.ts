@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_COMBINED_NAME_LENGTH } from '../../../app/validation/cross-field.ts';
-import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { MAX_COMBINED_NAME_LENGTH } from '../../../../spec/src/validation/cross-field.ts';
+import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import type { Manifest } from './manifest.ts';
 
 /** The longest name that the file accepts. */

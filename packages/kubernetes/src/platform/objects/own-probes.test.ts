@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
 import { parseAllDocuments } from 'yaml';
-import { FULL, IMAGES, podTemplates, rendered, surroundings } from '../../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../app/parse.ts';
-import type { ProcessOn } from '../../components.ts';
+import { FULL, IMAGES, podTemplates, rendered, surroundings } from '../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import type { ProcessOn } from '../../../../engine/src/platform/components.ts';
 import { agentJob } from '../volumes/agent-job.ts';
 import type { Manifest } from './manifest.ts';
 import { commandSidecar } from './sidecar.ts';
@@ -45,7 +45,7 @@ function allContainers(): Container[] {
     ordinal: undefined,
     node: undefined,
   });
-  const chart = readFileSync(new URL('../../../../charts/controller.yaml', import.meta.url), 'utf8');
+  const chart = readFileSync(new URL('../../../../../charts/controller.yaml', import.meta.url), 'utf8');
   const ofChart = parseAllDocuments(chart).map((document) => document.toJS() as Manifest);
   const templates = podTemplates([...rendered(spec), ...rendered(FULL), agent, ...ofChart].map(withOwnName));
   return [

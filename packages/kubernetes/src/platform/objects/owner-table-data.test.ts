@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
-import { parseHistoryText } from '../../../routing/table-history.ts';
-import { equallyWeighted } from '../../../routing/tables/member.ts';
-import { steadyTable } from '../../../routing/tables/steady.ts';
+import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
+import { parseHistoryText } from '../../../../router/src/table-history.ts';
+import { equallyWeighted } from '../../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../../router/src/tables/steady.ts';
 import { ownersData } from './owner-table-data.ts';
 
 const first = steadyTable(undefined, 'login', equallyWeighted(['login-a']));

@@ -1,10 +1,10 @@
 /** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
-import { orUndefined } from '../../../base/or-undefined.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { encodeStored } from '../../../routing/handoff/stored-table.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
-import { parseHistoryText, withChange, type TableChange } from '../../../routing/table-history.ts';
+import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { encodeStored } from '../../../../router/src/handoff/stored-table.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
+import { parseHistoryText, withChange, type TableChange } from '../../../../router/src/table-history.ts';
 
 export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {
   readonly table: OwnerTable;

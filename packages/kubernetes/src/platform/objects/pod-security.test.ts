@@ -1,8 +1,8 @@
 /** Every pod passes the restricted Pod Security Standard (https://kubernetes.io/docs/concepts/security/pod-security-standards/). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../app/parse.ts';
-import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import { loadJob } from './load-job.ts';
 
 interface Security {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL } from '../../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../app/parse.ts';
+import { FULL } from '../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
 import { manifest } from './manifest.ts';
 import { jobSpec, podSpec } from './pod.ts';
 

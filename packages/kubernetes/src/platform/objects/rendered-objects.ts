@@ -2,10 +2,10 @@
  * Renders the objects that the controller would create, without a cluster, for `holdfast render --objects`. Secret
  * values are left out. Pure.
  */
-import type { App } from '../../../app/model.ts';
-import { adminUser, declaredUser, migratorUser, serviceUser } from '../../../database/accounts.ts';
-import { instanceCount } from '../../../scaling/instance-count.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { adminUser, declaredUser, migratorUser, serviceUser } from '../../../../mariadb/src/accounts.ts';
+import { instanceCount } from '../../../../engine/src/scaling/instance-count.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
 import {
   foundationLayer,
   migrationSource,

@@ -1,15 +1,15 @@
 /** Reads the certificate from a Secret of type kubernetes.io/tls. Pure. */
-import { UserError } from '../../../base/errors.ts';
-import type { App } from '../../../app/model.ts';
-import { tlsSecrets } from '../../../app/tls-secrets.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
 import {
   CERTIFICATE_KEY,
   expiryWarning,
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
-} from '../../../routing/router/certificate.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
+} from '../../../../router/src/router/certificate.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 
 export interface TlsSecret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;

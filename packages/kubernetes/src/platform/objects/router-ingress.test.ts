@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../app/model.ts';
-import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { decodeStructure } from '../../../routing/router/published-structure.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { decodeStructure } from '../../../../router/src/router/published-structure.ts';
 import { ingressObjects, publicUrl } from './router-ingress.ts';
 import { routingStructure } from './routing-structure.ts';
 

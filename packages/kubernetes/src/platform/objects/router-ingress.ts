@@ -2,10 +2,10 @@
  * The objects that lead users from outside the cluster to the routers: an Ingress, or an HTTPRoute of the Gateway API.
  * Both forward whole hosts, because the routers choose the service. Pure.
  */
-import type { App, Ingress } from '../../../app/model.ts';
-import { isWildcard } from '../../../routing/request-match.ts';
-import { publicHosts } from '../../../app/public-hosts.ts';
-import { defined } from '../../../base/defined.ts';
+import type { App, Ingress } from '../../../../spec/src/model.ts';
+import { isWildcard } from '../../../../router/src/request-match.ts';
+import { publicHosts } from '../../../../spec/src/public-hosts.ts';
+import { defined } from '../../../../base/src/defined.ts';
 import { seconds } from './container-settings.ts';
 import { manifest, type Manifest, type ManifestMeta } from './manifest.ts';
 import { namesOf, PORTS } from './names.ts';

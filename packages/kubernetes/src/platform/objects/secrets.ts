@@ -2,11 +2,11 @@
  * Renders an application's Secrets. Existing values are kept, and missing ones are generated from the given source of
  * randomness. Pure.
  */
-import type { App } from '../../../app/model.ts';
-import { servicesWithAccount } from '../../../app/service-access.ts';
-import { hasSeveralServers } from '../../../database/several-servers.ts';
-import { KEY_SEED_BYTES } from '../../../backup/settings.ts';
-import { UserError } from '../../../base/errors.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { servicesWithAccount } from '../../../../spec/src/service-access.ts';
+import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { KEY_SEED_BYTES } from '../../../../backup/src/settings.ts';
+import { UserError } from '../../../../base/src/errors.ts';
 import {
   adminUser,
   declaredUser,
@@ -15,12 +15,12 @@ import {
   PASSWORD_BYTES,
   replicaUser,
   serviceUser,
-} from '../../../database/accounts.ts';
-import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
-import { connectionUrl } from '../../../database/connection-url.ts';
-import type { OwnerReference } from '../../../kube/kube-object.ts';
-import { eraseToken } from '../../../ledger/erase-token.ts';
-import { SecretIsMissing } from '../../platform.ts';
+} from '../../../../mariadb/src/accounts.ts';
+import { GROUP_CERTIFICATE } from '../../../../mariadb/src/group-certificate.ts';
+import { connectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
+import { eraseToken } from '../../../../ledger/src/erase-token.ts';
+import { SecretIsMissing } from '../../../../engine/src/platform/platform.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
 import type { MigrationFiles } from './injected-containers.ts';

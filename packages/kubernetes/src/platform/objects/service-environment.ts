@@ -1,24 +1,24 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
-import { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../../../app/database-variables.ts';
-import type { App, Service, ValueSource } from '../../../app/model.ts';
+import { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../../../../spec/src/database-variables.ts';
+import type { App, Service, ValueSource } from '../../../../spec/src/model.ts';
 import {
   hasDatabaseAccount,
   hasSqlProxy,
   ledgerAccessOf,
   USUAL_DATABASE_PORT,
-} from '../../../app/service-access.ts';
+} from '../../../../spec/src/service-access.ts';
 import {
   addressVariables,
   expandTemplate,
   layoutVariables,
   templatesOf,
   variablesIn,
-} from '../../../app/service-variables.ts';
-import { hasSeveralServers } from '../../../database/several-servers.ts';
-import { UserError } from '../../../base/errors.ts';
-import { migratorUser, serviceUser } from '../../../database/accounts.ts';
-import { sessionVariables } from '../../../protocol/session-variables.ts';
+} from '../../../../spec/src/service-variables.ts';
+import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { migratorUser, serviceUser } from '../../../../mariadb/src/accounts.ts';
+import { sessionVariables } from '../../../../sessions/src/protocol/session-variables.ts';
 import { namesOf, PORTS, writePort } from './names.ts';
 import { PROXY_HOST } from './sql-proxy-settings.ts';
 

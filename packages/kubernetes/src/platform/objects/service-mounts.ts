@@ -5,8 +5,8 @@ import type {
   VolumeMount,
   VolumeProjection,
 } from 'kubernetes-types/core/v1.js';
-import type { App, FileSource, Service } from '../../../app/model.ts';
-import { defined } from '../../../base/defined.ts';
+import type { App, FileSource, Service } from '../../../../spec/src/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
 import { binarySize } from './container-settings.ts';
 import { digest, manifest, type DesiredObject, type ManifestMeta } from './manifest.ts';
 import { labelsOf, namesOf } from './names.ts';

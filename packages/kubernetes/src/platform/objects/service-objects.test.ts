@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { appFromData } from '../../../app/parse.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
 import {
   FULL,
   IMAGES,
@@ -9,14 +9,14 @@ import {
   prepared,
   rendered,
   type PodTemplate,
-} from '../../../../test/simulation/rendered.ts';
+} from '../../../test/simulation/rendered.ts';
 import type { RenderContext } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
 import { routingStructure } from './routing-structure.ts';
-import { inSoak } from '../../../../test/support/soak.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { drillCanary } from '../../../scaling/canary/drill-canary.ts';
-import { servingOf } from '../../../release/serving.ts';
+import { inSoak } from '../../../../testing/src/soak.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { drillCanary } from '../../../../engine/src/scaling/canary/drill-canary.ts';
+import { servingOf } from '../../../../engine/src/release/serving.ts';
 
 /** A change to the file or to the render context. */
 interface Change {

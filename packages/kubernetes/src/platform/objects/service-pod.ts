@@ -6,12 +6,12 @@ import type {
   PodTemplateSpec,
   SecurityContext,
 } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../app/model.ts';
-import { containerWorkingDir } from '../../../app/platform-keys.ts';
-import { portsOf } from '../../../app/service-variables.ts';
-import { isUsedByMany } from '../../../app/volumes.ts';
-import { nonEmpty, defined } from '../../../base/defined.ts';
-import { containerCommand, hasNonShellNames, plainWords } from '../../../base/shell-command.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
+import { containerWorkingDir } from '../../../../spec/src/platform-keys.ts';
+import { portsOf } from '../../../../spec/src/service-variables.ts';
+import { isUsedByMany } from '../../../../spec/src/volumes.ts';
+import { nonEmpty, defined } from '../../../../base/src/defined.ts';
+import { containerCommand, hasNonShellNames, plainWords } from '../../../../base/src/shell-command.ts';
 import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';

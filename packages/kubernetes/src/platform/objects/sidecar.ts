@@ -3,9 +3,9 @@
  * drained, or does both. It is a native sidecar, so it stops after the service's container and lets a Job finish. Pure.
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../app/model.ts';
-import { hasSqlProxy } from '../../../app/service-access.ts';
-import { nonEmpty, defined } from '../../../base/defined.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
+import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
+import { nonEmpty, defined } from '../../../../base/src/defined.ts';
 import { OWN_SECURITY, ownResources, podFieldVariable, seconds, type Images } from './container-settings.ts';
 import { effectiveDrainTime } from './drain-time.ts';
 import { ANNOTATIONS, namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } from './names.ts';

@@ -1,5 +1,5 @@
-import type { Service } from '../../../app/model.ts';
-import { hasOwnVolumes } from '../../../app/volumes.ts';
+import type { Service } from '../../../../spec/src/model.ts';
+import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
 
 /**
  * Only a StatefulSet can give each instance a volume that its successor gets too, and waits until a pod is gone before it replaces

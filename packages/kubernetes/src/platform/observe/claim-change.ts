@@ -3,10 +3,10 @@
  * on a claim that has none, and growing a claim whose class supports expansion. Everything else is immutable, so it is
  * reported instead of attempted. Pure.
  */
-import type { Database } from '../../../app/model.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
+import type { Database } from '../../../../spec/src/model.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { binarySize } from '../objects/container-settings.ts';
-import { quantity } from '../../../kube/quantity.ts';
+import { quantity } from '../../../../kube/src/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 export interface ClaimChange {

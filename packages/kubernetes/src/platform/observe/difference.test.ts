@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { FULL, rendered } from '../../../../test/simulation/rendered.ts';
+import { FULL, rendered } from '../../../test/simulation/rendered.ts';
 import { differenceOf } from './difference.ts';
 
 type Tree = Readonly<Record<string, unknown>>;

@@ -3,8 +3,8 @@
  * mirror, a policy's defaults) are the cluster's intent and do not count as drift. Pure.
  */
 import { appliedHash } from '../objects/resolved-app.ts';
-import { appliedFields } from '../../../kube/managed-fields.ts';
-import type { KubeObject } from '../../../kube/kube-object.ts';
+import { appliedFields } from '../../../../kube/src/managed-fields.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import { differenceOf } from './difference.ts';
 

@@ -1,10 +1,10 @@
 /** Converts the backup pod and its report into an observation. Pure. */
-import type { App } from '../../../app/model.ts';
-import { POD_IS_WAITING } from '../../../backup/messages.ts';
-import { observedBackup } from '../../../backup/report.ts';
-import { defined } from '../../../base/defined.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import type { BackupObservation } from '../../observation.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { POD_IS_WAITING } from '../../../../backup/src/messages.ts';
+import { observedBackup } from '../../../../backup/src/report.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import type { BackupObservation } from '../../../../engine/src/platform/observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';

@@ -1,7 +1,7 @@
 /** Converts the pod of a database server into an observation. Pure. */
-import { defined } from '../../../base/defined.ts';
-import { mismatchProblem } from '../../../database/server/data-record.ts';
-import type { DatabaseMember } from '../../observation.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { mismatchProblem } from '../../../../mariadb-ha/src/server/data-record.ts';
+import type { DatabaseMember } from '../../../../engine/src/platform/observation.ts';
 import type { AgentReport } from '../database/single-agents.ts';
 import {
   conditionOf,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../app/parse.ts';
-import type { RouterState } from '../../../routing/router/router-state.ts';
-import { LoadSampler } from '../../../scaling/load-sampler.ts';
-import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../../../test/support/sample-observations.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import type { RouterState } from '../../../../router/src/router/router-state.ts';
+import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
+import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
 import type { Pod } from './kinds.ts';
 import { observeLoad } from './observe-load.ts';
 

@@ -2,16 +2,16 @@
  * Samples the load of services that scale by sessions or requests. Holdfast scales these itself, because a
  * HorizontalPodAutoscaler has neither metric.
  */
-import { defined } from '../../../base/defined.ts';
-import type { App, Service } from '../../../app/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
 import {
   scalesByStickySessions,
   scalesByTraffic,
   type InstanceLoad,
   type LoadSample,
-} from '../../../scaling/load.ts';
-import type { LoadSampler } from '../../../scaling/load-sampler.ts';
-import type { InstanceObservation } from '../../observation.ts';
+} from '../../../../engine/src/scaling/load.ts';
+import type { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
+import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
 import type { RouterStates } from '../routers/router-states.ts';
 import type { Pod } from './kinds.ts';
 

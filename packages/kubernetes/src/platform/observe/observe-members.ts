@@ -1,14 +1,14 @@
 /** Observes the roles in a database with several servers, and picks the next server to restart. Pure. */
-import { defined } from '../../../base/defined.ts';
-import type { App } from '../../../app/model.ts';
-import { hasSeveralServers } from '../../../database/several-servers.ts';
-import { orUndefined } from '../../../base/or-undefined.ts';
-import { membersUpdate } from '../../../database/cluster/added-members.ts';
-import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../database/cluster/lease.ts';
-import { checkResize, type ResizeDecision } from '../../../database/cluster/resize-check.ts';
-import { nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
-import { failoverReadiness, type FailoverReadiness } from '../../../database/cluster/failover-readiness.ts';
-import type { DatabaseObservation } from '../../observation.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { membersUpdate } from '../../../../mariadb-ha/src/cluster/added-members.ts';
+import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import { checkResize, type ResizeDecision } from '../../../../mariadb-ha/src/cluster/resize-check.ts';
+import { nextToRestart, whyRestartWaits } from '../../../../mariadb-ha/src/cluster/restart-order.ts';
+import { failoverReadiness, type FailoverReadiness } from '../../../../mariadb-ha/src/cluster/failover-readiness.ts';
+import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
 import { MEMBERS_VARIABLE, memberSettings } from '../objects/database-members.ts';

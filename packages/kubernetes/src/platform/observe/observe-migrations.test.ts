@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Job, Pod } from './kinds.ts';
 import { isFinished } from './kinds.ts';
 import { isCommandRunning, observeMigrations, startProblem } from './observe-migrations.ts';
-import { failureReportText } from '../../../migration/job-report.ts';
+import { failureReportText } from '../../../../migrator/src/job-report.ts';
 
 const SET = 'set1';
 

@@ -1,13 +1,13 @@
 /** Converts the migration Jobs into an observation. Pure. */
-import { defined } from '../../../base/defined.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { quoted } from '../../../base/quoted-text.ts';
-import { readFailureReport, readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { quoted } from '../../../../base/src/quoted-text.ts';
+import { readFailureReport, readNames, readReport, type JobReport } from '../../../../migrator/src/job-report.ts';
 import {
   MAY_HANG_AFTER_MS,
   type ContractObservation,
   type MigrationsObservation,
-} from '../../observation.ts';
+} from '../../../../engine/src/platform/observation.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { conditionOf, isConditionTrue, isFinished, time, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';

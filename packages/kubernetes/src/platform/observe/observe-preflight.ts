@@ -1,7 +1,7 @@
 /** Decides whether a database change must wait for preflight Jobs, and observes them. Pure. */
-import { defined } from '../../../base/defined.ts';
-import { EXIT_USER } from '../../../base/errors.ts';
-import type { DatabasePreflight } from '../../observation.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { EXIT_USER } from '../../../../base/src/errors.ts';
+import type { DatabasePreflight } from '../../../../engine/src/platform/observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { databasePreflightJob, replacementOf } from '../objects/database-preflight.ts';
 import type { ManifestMeta, Manifest } from '../objects/manifest.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../app/model.ts';
-import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../../../test/support/sample-observations.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { Deployment, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';

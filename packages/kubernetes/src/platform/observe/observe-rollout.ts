@@ -1,6 +1,6 @@
 /** Observes the progress of the rollout of a Deployment or StatefulSet. Pure. */
-import type { InstanceObservation, RolloutObservation } from '../../observation.ts';
-import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../time-with-database.ts';
+import type { InstanceObservation, RolloutObservation } from '../../../../engine/src/platform/observation.ts';
+import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../../../engine/src/platform/time-with-database.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { RELEASE_MARGIN } from '../objects/service-objects.ts';
 import { conditionOf, time, type Deployment, type Pod } from './kinds.ts';

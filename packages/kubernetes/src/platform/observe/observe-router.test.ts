@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL, NAMESPACE, prepared } from '../../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../app/parse.ts';
-import { equallyWeighted } from '../../../routing/tables/member.ts';
-import { steadyTable } from '../../../routing/tables/steady.ts';
-import type { InstanceObservation } from '../../observation.ts';
-import { sampleInstance } from '../../../../test/support/sample-observations.ts';
+import { FULL, NAMESPACE, prepared } from '../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { equallyWeighted } from '../../../../router/src/tables/member.ts';
+import { steadyTable } from '../../../../router/src/tables/steady.ts';
+import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
 import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
 const ACTIVE = prepared(appFromData(FULL));

@@ -3,10 +3,10 @@
  * taken as the state that they use or are about to use. A router holds back a table until it knows all its owners.
  * Pure.
  */
-import { defined } from '../../../base/defined.ts';
-import { listeningServices } from '../../../app/listening-services.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import type { BackendObservation, InstanceObservation, RouterObservation } from '../../observation.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { listeningServices } from '../../../../spec/src/listening-services.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import type { BackendObservation, InstanceObservation, RouterObservation } from '../../../../engine/src/platform/observation.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { publicUrl } from '../objects/router-ingress.ts';
 import { componentState, type ComponentInput } from './component-state.ts';

@@ -1,6 +1,6 @@
 /** Observes whether the autoscalers are receiving metrics. Pure. */
-import type { App } from '../../../app/model.ts';
-import type { ScalingObservation } from '../../observation.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import type { ScalingObservation } from '../../../../engine/src/platform/observation.ts';
 import { isScaledByLoad } from '../objects/service-objects.ts';
 import { conditionOf, type HorizontalPodAutoscaler } from './kinds.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
-import type { App } from '../../../app/model.ts';
-import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import type { SeveralServers } from '../../../database/several-servers.ts';
-import { NO_LEASE } from '../../../database/cluster/lease.ts';
+import { FULL, surroundings } from '../../../test/simulation/rendered.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import type { SeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { NO_LEASE } from '../../../../mariadb-ha/src/cluster/lease.ts';
 import { foundationLayer } from '../objects/application-objects.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import type { Job, Pod } from './kinds.ts';

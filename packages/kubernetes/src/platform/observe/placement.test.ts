@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
+import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import { labelsOf } from '../objects/names.ts';
 import type { Node, Pod } from './kinds.ts';
 import { lacksZones, nodeSummary, sharedNodes } from './placement.ts';

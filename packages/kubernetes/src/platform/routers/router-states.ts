@@ -1,18 +1,18 @@
 /** A client for the state API of an application's routers. A failed request yields undefined, never an error. */
 import type * as z from 'zod';
-import { inUrl } from '../../../base/host-and-port.ts';
+import { inUrl } from '../../../../base/src/host-and-port.ts';
 import {
   instanceState,
   routerState,
   TOKEN_HEADER,
   type RouterState,
   versionCounters,
-} from '../../../routing/router/router-state.ts';
+} from '../../../../router/src/router/router-state.ts';
 import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
-import type { VersionProbes } from '../../platform.ts';
-import { sendOnce, withDefaultHost } from '../../smoke-request.ts';
+import type { VersionProbes } from '../../../../engine/src/platform/platform.ts';
+import { sendOnce, withDefaultHost } from '../../../../engine/src/platform/smoke-request.ts';
 
 /** The request timeout, in ms. */
 const TIMEOUT = 1_000;

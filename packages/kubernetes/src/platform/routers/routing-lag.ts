@@ -2,11 +2,11 @@
  * Checks that users are really being served: every router must use the published structure and owner tables, and know
  * all ready instances. Pure.
  */
-import { listeningServices } from '../../../app/listening-services.ts';
-import type { Stateful } from '../../../app/model.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import type { RouterState } from '../../../routing/router/router-state.ts';
-import type { InstanceObservation } from '../../observation.ts';
+import { listeningServices } from '../../../../spec/src/listening-services.ts';
+import type { Stateful } from '../../../../spec/src/model.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import type { RouterState } from '../../../../router/src/router/router-state.ts';
+import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { isConditionTrue, isOnUnreachableNode, type Pod } from '../observe/kinds.ts';
 

@@ -4,10 +4,10 @@
  * release, and the controller adopts it once.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { parseJson } from '../../../base/or-undefined.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
 import { digest } from '../objects/manifest.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';

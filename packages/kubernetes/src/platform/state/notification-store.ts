@@ -1,8 +1,8 @@
 /** What an App's notifications need from the cluster: a ConfigMap for their state, and the Secrets with their URLs. */
-import type { SecretSource } from '../../../app/model.ts';
-import { UserError } from '../../../base/errors.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { SecretSource } from '../../../../spec/src/model.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
 import { manifest, ownerOf } from '../objects/manifest.ts';
 import type { AppObject, ConfigMap, Secret } from '../observe/kinds.ts';
 

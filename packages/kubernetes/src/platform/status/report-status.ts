@@ -1,8 +1,8 @@
 /** Writes an App's status when it has changed. */
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { defined } from '../../../base/defined.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { version } from '../../../base/own-build.ts';
+import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { version } from '../../../../base/src/own-build.ts';
 import { differenceOf } from '../observe/difference.ts';
 import type { AppObject, Condition } from '../observe/kinds.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makeTable } from '../../../routing/tables/make-table.ts';
-import { equallyWeighted } from '../../../routing/tables/member.ts';
+import { makeTable } from '../../../../router/src/tables/make-table.ts';
+import { equallyWeighted } from '../../../../router/src/tables/member.ts';
 import { eventOf } from './event-of-step.ts';
 import { lossEvents, roleEvents } from './status-events.ts';
 import type { NewCondition } from './report-status.ts';

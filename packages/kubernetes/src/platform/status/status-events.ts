@@ -1,8 +1,8 @@
 /** Derives Events from two successive statuses, for what changes without a step of the controller. Pure. */
-import { jobId } from '../../../app/jobs/job-id.ts';
-import { sessionLosses, type ReportedService } from '../../history/session-losses.ts';
-import { describeResult, newResults } from '../../job-results.ts';
-import type { JobStatus } from '../../job-status.ts';
+import { jobId } from '../../../../spec/src/jobs/job-id.ts';
+import { sessionLosses, type ReportedService } from '../../../../engine/src/platform/history/session-losses.ts';
+import { describeResult, newResults } from '../../../../engine/src/platform/job-results.ts';
+import type { JobStatus } from '../../../../engine/src/platform/job-status.ts';
 import type { AppEvent } from './events.ts';
 import type { NewCondition } from './report-status.ts';
 

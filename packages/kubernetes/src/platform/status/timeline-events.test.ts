@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HISTORY_SPAN } from '../../history.ts';
-import type { Status } from '../../status.ts';
+import { HISTORY_SPAN } from '../../../../engine/src/platform/history.ts';
+import type { Status } from '../../../../engine/src/platform/status.ts';
 import { timelineEvents, timelineOf, type StoredEvent, restoreEvent } from './timeline-events.ts';
 
 function stored(at: number, reason: string, note: string): StoredEvent {

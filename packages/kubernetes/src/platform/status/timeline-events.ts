@@ -1,6 +1,6 @@
 /** Stores the events of the timeline as Kubernetes Events, and reads them back. */
-import type { KubeObject } from '../../../kube/kube-object.ts';
-import { HISTORY_SPAN, type RestoreEvent, type TimelineEvent } from '../../history.ts';
+import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { HISTORY_SPAN, type RestoreEvent, type TimelineEvent } from '../../../../engine/src/platform/history.ts';
 import {
   crashes,
   failedMigrations,
@@ -11,8 +11,8 @@ import {
   serversDown,
   type Change,
   type LastPrimary,
-} from '../../history/status-changes.ts';
-import type { Status } from '../../status.ts';
+} from '../../../../engine/src/platform/history/status-changes.ts';
+import type { Status } from '../../../../engine/src/platform/status.ts';
 import type { AppEvent } from './events.ts';
 
 export type { LastPrimary };

@@ -1,7 +1,7 @@
 /** Controllers that are each broken in one way. A function's change lasts as long as its thread. */
-import { LeaderTerm } from '../../../src/kube/election/leader-election.ts';
-import { KeyedQueue } from '../../../src/kube/watch/keyed-queue.ts';
-import { ObjectStore } from '../../../src/kube/watch/object-store.ts';
+import { LeaderTerm } from '../../../../kube/src/election/leader-election.ts';
+import { KeyedQueue } from '../../../../kube/src/watch/keyed-queue.ts';
+import { ObjectStore } from '../../../../kube/src/watch/object-store.ts';
 
 export interface Faulty {
   readonly makeFaulty: () => void;

@@ -1,8 +1,8 @@
 /** The network between one controller and the API server. */
-import { REQUEST_TIMEOUT } from '../../../src/kube/http/exchange.ts';
-import { KubeUnreachable } from '../../../src/kube/kube-error.ts';
-import type { Random } from '../../support/random.ts';
-import type { SimulatedProcess, VirtualTime } from '../virtual-time.ts';
+import { REQUEST_TIMEOUT } from '../../../../kube/src/http/exchange.ts';
+import { KubeUnreachable } from '../../../../kube/src/kube-error.ts';
+import type { Random } from '../../../../testing/src/random.ts';
+import type { SimulatedProcess, VirtualTime } from '../../../../testing/src/virtual-time.ts';
 
 /**
  * - `slow`: messages take seconds, and overtake each other.

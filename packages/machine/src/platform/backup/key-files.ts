@@ -1,7 +1,7 @@
 /** What a state folder keeps about its backup key, besides the key's seed. */
 import { join } from 'node:path';
-import { shortDigest } from '../../../base/digest.ts';
-import { readIfThere, writeFileSafely } from '../../../base/files.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { readIfThere, writeFileSafely } from '../../../../base/src/files.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { KEY_SEED } from './backup-files.ts';
 

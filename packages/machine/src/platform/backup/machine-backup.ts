@@ -1,13 +1,13 @@
 /** The backup process on a machine. It outlives the controller, like the database that it follows. */
-import { observedBackup } from '../../../backup/report.ts';
-import { SETTINGS_VARIABLE } from '../../../backup/settings.ts';
-import { stateAfterEnd } from '../../../base/backoff.ts';
-import { defined } from '../../../base/defined.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { readIfThere } from '../../../base/files.ts';
-import { ownBuild } from '../../../base/own-build.ts';
-import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
-import type { BackupObservation } from '../../observation.ts';
+import { observedBackup } from '../../../../backup/src/report.ts';
+import { SETTINGS_VARIABLE } from '../../../../backup/src/settings.ts';
+import { stateAfterEnd } from '../../../../base/src/backoff.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { readIfThere } from '../../../../base/src/files.ts';
+import { ownBuild } from '../../../../base/src/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
+import type { BackupObservation } from '../../../../engine/src/platform/observation.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { BACKUP, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';

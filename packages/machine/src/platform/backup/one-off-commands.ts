@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readIfThere, removeFile, unlessMissing, writeJson } from '../../../base/files.ts';
-import { parseJson } from '../../../base/or-undefined.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../base/process-identity.ts';
+import { readIfThere, removeFile, unlessMissing, writeJson } from '../../../../base/src/files.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../../../base/src/process-identity.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles } from './backup-files.ts';
 

@@ -1,18 +1,18 @@
 /** Resolves an application's backups on a machine: their location, their key and the credentials of their store. */
 import { resolve } from 'node:path';
-import { isBucket } from '../../../backup/store/location.ts';
-import type { App } from '../../../app/model.ts';
-import { emptyStartRefusal } from '../../../backup/messages.ts';
-import { backupSettings } from '../../backup-settings.ts';
-import { KEY_SEED_BYTES, type BackupSettings } from '../../../backup/settings.ts';
+import { isBucket } from '../../../../backup/src/store/location.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { emptyStartRefusal } from '../../../../backup/src/messages.ts';
+import { backupSettings } from '../../../../engine/src/platform/backup-settings.ts';
+import { KEY_SEED_BYTES, type BackupSettings } from '../../../../backup/src/settings.ts';
 import {
   CONNECTION_VARIABLES,
   cloudVariables,
   credentialKeys,
-} from '../../../backup/store/store-variables.ts';
-import { OperationError, UserError } from '../../../base/errors.ts';
-import { readIfThere } from '../../../base/files.ts';
-import { requireProgram } from '../../../base/programs.ts';
+} from '../../../../backup/src/store/store-variables.ts';
+import { OperationError, UserError } from '../../../../base/src/errors.ts';
+import { readIfThere } from '../../../../base/src/files.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
 import type { MachineContext } from '../instances/environment.ts';
 import { generatedSecret, userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -45,7 +45,7 @@ export async function refuseEmptyStart(
 ): Promise<void> {
   if (backup === undefined || backup.settings.site !== undefined || hasHadData(state)) return;
   const { settings, env } = backup;
-  const finding = await (await import('../../../backup/inspect-archive.ts')).inspectArchive(settings, env);
+  const finding = await (await import('../../../../backup/src/inspect-archive.ts')).inspectArchive(settings, env);
   const refusal = emptyStartRefusal(settings.to, finding);
   if (refusal !== undefined) throw new (finding.state === 'unknown' ? OperationError : UserError)(refusal);
 }

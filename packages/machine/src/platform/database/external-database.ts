@@ -1,7 +1,7 @@
 /** Resolves the URLs of an external database. */
-import { UserError } from '../../../base/errors.ts';
-import type { ExternalDatabase, ValueSource } from '../../../app/model.ts';
-import { separateUrls } from '../../../database/connection-url.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import type { ExternalDatabase, ValueSource } from '../../../../spec/src/model.ts';
+import { separateUrls } from '../../../../mariadb/src/connection-url.ts';
 import { resolveSource, type MachineContext } from '../instances/environment.ts';
 
 /**

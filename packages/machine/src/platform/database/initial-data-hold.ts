@@ -1,11 +1,11 @@
 /** Keeps migrations and instances from a new database until a client has imported `database.initialData`. */
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import type { App } from '../../../app/model.ts';
-import { initialDataOf } from '../../../app/initial-data.ts';
-import { writeFileSafely } from '../../../base/files.ts';
-import { AWAITS_INITIAL_DATA } from '../../../database/migration-hold.ts';
-import type { MigrationsObservation } from '../../observation.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { initialDataOf } from '../../../../spec/src/initial-data.ts';
+import { writeFileSafely } from '../../../../base/src/files.ts';
+import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
+import type { MigrationsObservation } from '../../../../engine/src/platform/observation.ts';
 import { hasHadData } from '../backup/database-traces.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 

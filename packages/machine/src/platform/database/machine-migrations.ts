@@ -1,12 +1,12 @@
 /** Runs the migrator in the background of the controller process, and tracks its progress. */
-import { UserError } from '../../../base/errors.ts';
-import { failureText, isPermanentFailure } from '../../../migration/migration-failure.ts';
-import { migrationStatus } from '../../../migration/migration-status.ts';
-import { describeProgress, type MigrationProgress } from '../../../migration/progress.ts';
-import { appliedContract, missingContractText, hasContract } from '../../../migration/release-phase.ts';
-import { runMigrations, type MigrationReport, type RunOptions } from '../../../migration/run/run.ts';
-import type { ShadowSettings } from '../../../migration/shadow/perform-dry-run.ts';
-import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { failureText, isPermanentFailure } from '../../../../migrator/src/migration-failure.ts';
+import { migrationStatus } from '../../../../migrator/src/migration-status.ts';
+import { describeProgress, type MigrationProgress } from '../../../../migrator/src/progress.ts';
+import { appliedContract, missingContractText, hasContract } from '../../../../migrator/src/release-phase.ts';
+import { runMigrations, type MigrationReport, type RunOptions } from '../../../../migrator/src/run/run.ts';
+import type { ShadowSettings } from '../../../../migrator/src/shadow/perform-dry-run.ts';
+import type { ContractObservation, MigrationsObservation } from '../../../../engine/src/platform/observation.ts';
 import {
   MIGRATIONS,
   stopMigrationCommand,

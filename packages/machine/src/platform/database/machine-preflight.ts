@@ -1,12 +1,12 @@
 /** Checks the installed MariaDB and `database.settings` on a machine, before any server is touched. */
-import type { App } from '../../../app/model.ts';
-import { requireProgram } from '../../../base/programs.ts';
-import { preflight } from '../../../database/server/preflight.ts';
-import { lastUsedVersion, programVersion, seriesOf } from '../../../database/server/server-version.ts';
-import { volumeOf } from '../../../database/server/volume.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import { preflight } from '../../../../mariadb-ha/src/server/preflight.ts';
+import { lastUsedVersion, programVersion, seriesOf } from '../../../../mariadb/src/server/server-version.ts';
+import { volumeOf } from '../../../../mariadb-ha/src/server/volume.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { memberFolder, serverIds } from './member-processes.ts';
-import { UserError } from '../../../base/errors.ts';
+import { UserError } from '../../../../base/src/errors.ts';
 import { appArmorRemedy, CONFINED } from './apparmor.ts';
 
 /** Returns the series of the MariaDB that a server would be started with. */

@@ -3,12 +3,12 @@
  * version of it starts with the next `up` after a `down`, unless `GENERATION` has changed.
  */
 import { join, relative } from 'node:path';
-import { shortDigest } from '../../../base/digest.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
-import { sleep } from '../../../base/sleep.ts';
-import { SMALL_MALLOC } from '../../../base/small-heap.ts';
-import { ResolvedAppOutdated } from '../../platform.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
+import { ResolvedAppOutdated } from '../../../../engine/src/platform/platform.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import { SQL_PROXY } from '../processes/process-record.ts';

@@ -2,22 +2,22 @@
  * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
  */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../../database/settings/setting-notation.ts';
-import type { ManagedDatabase } from '../../../app/model.ts';
-import type { SeveralServers } from '../../../database/several-servers.ts';
-import { defined } from '../../../base/defined.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { ownBuild } from '../../../base/own-build.ts';
-import { SMALL_MALLOC } from '../../../base/small-heap.ts';
-import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
-import { requireProgram } from '../../../base/programs.ts';
-import type { DatabaseAccounts } from '../../../database/accounts.ts';
-import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
-import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
-import { addressCommands, addServerCommands } from '../../../database/cluster/proxy-config.ts';
-import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
-import { restartSettings } from '../../../database/settings/restart-settings.ts';
-import { settingsText } from '../../../database/settings/settings-file.ts';
+import type { DatabaseSettings } from '../../../../mariadb/src/settings/setting-notation.ts';
+import type { ManagedDatabase } from '../../../../spec/src/model.ts';
+import type { SeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { ownBuild } from '../../../../base/src/own-build.ts';
+import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
+import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import type { DatabaseAccounts } from '../../../../mariadb/src/accounts.ts';
+import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
+import { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
+import { addressCommands, addServerCommands } from '../../../../mariadb-ha/src/cluster/proxy-config.ts';
+import { writeProxyFiles } from '../../../../mariadb-ha/src/cluster/proxy-files.ts';
+import { restartSettings } from '../../../../mariadb/src/settings/restart-settings.ts';
+import { settingsText } from '../../../../mariadb/src/settings/settings-file.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';

@@ -3,15 +3,15 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
-import { hasSqlProxy, PRIMARY_WAIT, servicesWithAccount } from '../../../app/service-access.ts';
-import { isMultiPrimary } from '../../../app/multi-primary.ts';
-import { defined } from '../../../base/defined.ts';
-import { UserError } from '../../../base/errors.ts';
-import { readIfThere, writeFileSafely } from '../../../base/files.ts';
-import { hostAndPort } from '../../../base/host-and-port.ts';
-import { requireProgram } from '../../../base/programs.ts';
-import { publishedSettings } from '../../published-settings.ts';
+import type { App, ExternalDatabase, ManagedDatabase } from '../../../../spec/src/model.ts';
+import { hasSqlProxy, PRIMARY_WAIT, servicesWithAccount } from '../../../../spec/src/service-access.ts';
+import { isMultiPrimary } from '../../../../spec/src/multi-primary.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { readIfThere, writeFileSafely } from '../../../../base/src/files.ts';
+import { hostAndPort } from '../../../../base/src/host-and-port.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import { publishedSettings } from '../../../../engine/src/platform/published-settings.ts';
 import {
   adminUser,
   declaredUser,
@@ -22,15 +22,15 @@ import {
   serviceUser,
   type Account,
   type DatabaseAccounts,
-} from '../../../database/accounts.ts';
-import { BEFORE, NEXT } from '../../../database/agent/account-files.ts';
-import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
-import { topologyOf } from '../../../database/cluster/lease.ts';
-import { checkResize } from '../../../database/cluster/resize-check.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
-import { requireGalera } from '../../../database/galera/provider.ts';
-import { requireSameName } from '../../../database/same-name.ts';
+} from '../../../../mariadb/src/accounts.ts';
+import { BEFORE, NEXT } from '../../../../mariadb-ha/src/agent/account-files.ts';
+import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../../mariadb/src/group-certificate.ts';
+import { topologyOf } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import { checkResize } from '../../../../mariadb-ha/src/cluster/resize-check.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import { requireGalera } from '../../../../mariadb-ha/src/galera/provider.ts';
+import { requireSameName } from '../../../../mariadb/src/same-name.ts';
 import type { MachineContext } from '../instances/environment.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import {

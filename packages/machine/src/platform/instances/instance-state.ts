@@ -1,6 +1,6 @@
-import { defined } from '../../../base/defined.ts';
-import { FAILED_AFTER } from '../../../base/backoff.ts';
-import type { InstanceObservation, InstanceState } from '../../observation.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { FAILED_AFTER } from '../../../../base/src/backoff.ts';
+import type { InstanceObservation, InstanceState } from '../../../../engine/src/platform/observation.ts';
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 

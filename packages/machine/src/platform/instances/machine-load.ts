@@ -1,17 +1,17 @@
 /** Samples the load of the autoscaled services on a machine. */
 import { availableParallelism } from 'node:os';
-import { defined } from '../../../base/defined.ts';
-import type { App, Service } from '../../../app/model.ts';
-import { RouterUnreachable } from '../../../base/haproxy/runtime-socket.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
+import { RouterUnreachable } from '../../../../base/src/haproxy/runtime-socket.ts';
 import {
   isAutoscaled,
   scalesByStickySessions,
   type InstanceLoad,
   type LoadSample,
-} from '../../../scaling/load.ts';
-import { LoadSampler } from '../../../scaling/load-sampler.ts';
-import type { InstanceObservation, RouterObservation } from '../../observation.ts';
-import { CpuReader } from '../../../base/process-usage.ts';
+} from '../../../../engine/src/scaling/load.ts';
+import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
+import type { InstanceObservation, RouterObservation } from '../../../../engine/src/platform/observation.ts';
+import { CpuReader } from '../../../../base/src/process-usage.ts';
 
 export interface LoadSources {
   /** Returns the number of sticky sessions on each instance of a service. */

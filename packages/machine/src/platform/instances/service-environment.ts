@@ -5,22 +5,22 @@ import {
   expandTemplate,
   layoutVariables,
   templatesOf,
-} from '../../../app/service-variables.ts';
+} from '../../../../spec/src/service-variables.ts';
 import { listenerName, LOOPBACK } from '../service-proxy/listeners.ts';
 import { copyFiles, createVolumes, resolveVariableSets } from './service-inputs.ts';
-import { getsDatabaseParts, replacesUrl } from '../../../app/database-variables.ts';
-import { hasSqlProxy, ledgerAccessOf } from '../../../app/service-access.ts';
+import { getsDatabaseParts, replacesUrl } from '../../../../spec/src/database-variables.ts';
+import { hasSqlProxy, ledgerAccessOf } from '../../../../spec/src/service-access.ts';
 import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
-import { defined } from '../../../base/defined.ts';
-import { inUrl } from '../../../base/host-and-port.ts';
-import type { App, Service } from '../../../app/model.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
-import { sessionVariables } from '../../../protocol/session-variables.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { inUrl } from '../../../../base/src/host-and-port.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import { sessionVariables } from '../../../../sessions/src/protocol/session-variables.ts';
 import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { sessionTokenFile } from '../routing/session-token.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import type { ProxyPorts } from '../database/sql-proxy-control.ts';
-import { migratorUser } from '../../../database/accounts.ts';
+import { migratorUser } from '../../../../mariadb/src/accounts.ts';
 
 /** The addresses of the other components. The URLs contain secrets, and the database URLs determine the account. */
 export interface Endpoints {

@@ -1,17 +1,17 @@
 /** The ledger on a machine. It is a single process that outlives the controller, like the router and the database. */
 import { existsSync } from 'node:fs';
 import { globalAgent } from 'node:http';
-import { sendMessage } from '../../../protocol/send-message.ts';
-import { defined } from '../../../base/defined.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { serverState, type ServerState } from '../../../database/server/server-state.ts';
-import { SMALL_MALLOC } from '../../../base/small-heap.ts';
-import { restingPause } from '../../../database/server/lull.ts';
-import { ServerWatch } from '../../../database/server/server-watch.ts';
-import type { LedgerObservation } from '../../observation.ts';
-import { ownBuild } from '../../../base/own-build.ts';
-import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
-import { ResolvedAppOutdated } from '../../platform.ts';
+import { sendMessage } from '../../../../sessions/src/protocol/send-message.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { serverState, type ServerState } from '../../../../mariadb-ha/src/server/server-state.ts';
+import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
+import { restingPause } from '../../../../mariadb-ha/src/server/lull.ts';
+import { ServerWatch } from '../../../../mariadb-ha/src/server/server-watch.ts';
+import type { LedgerObservation } from '../../../../engine/src/platform/observation.ts';
+import { ownBuild } from '../../../../base/src/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
+import { ResolvedAppOutdated } from '../../../../engine/src/platform/platform.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { LEDGER_HOST, ledgerFiles, type ResolvedLedger } from './resolve-ledger.ts';

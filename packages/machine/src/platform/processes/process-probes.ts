@@ -1,12 +1,12 @@
 /** The request by which each of Holdfast's processes on a machine shows that it works. None depends on another process. */
 import { text } from 'node:stream/consumers';
-import { client } from '../../../base/calls/client.ts';
-import { overHttp } from '../../../base/calls/http.ts';
-import { sendRequest } from '../../../base/http-request.ts';
-import { masterSocket, probeHaproxy } from '../../../base/liveness/probes.ts';
-import { LIVE_PATH, problemsIn } from '../../../base/liveness/silence-text.ts';
-import type { Controlled } from '../../../backup/archiver/control.ts';
-import type { ProcessOn } from '../../components.ts';
+import { client } from '../../../../base/src/calls/client.ts';
+import { overHttp } from '../../../../base/src/calls/http.ts';
+import { sendRequest } from '../../../../base/src/http-request.ts';
+import { masterSocket, probeHaproxy } from '../../../../base/src/liveness/probes.ts';
+import { LIVE_PATH, problemsIn } from '../../../../base/src/liveness/silence-text.ts';
+import type { Controlled } from '../../../../backup/src/archiver/control.ts';
+import type { ProcessOn } from '../../../../engine/src/platform/components.ts';
 import { backupFiles } from '../backup/backup-files.ts';
 import { isAgentRecord, proxySocket } from '../database/member-processes.ts';
 import { sqlProxyControl } from '../database/sql-proxy-control.ts';

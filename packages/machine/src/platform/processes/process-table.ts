@@ -6,10 +6,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { defined } from '../../../base/defined.ts';
-import { hasNonShellNames } from '../../../base/shell-command.ts';
-import { failuresAfter } from '../../../base/backoff.ts';
-import { sleep } from '../../../base/sleep.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { hasNonShellNames } from '../../../../base/src/shell-command.ts';
+import { failuresAfter } from '../../../../base/src/backoff.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
 import { openLog } from './log-file.ts';
 import {
   signalProcess,
@@ -18,7 +18,7 @@ import {
   isAlive,
   TAG_VARIABLE,
   type ProcessIdentity,
-} from '../../../base/process-identity.ts';
+} from '../../../../base/src/process-identity.ts';
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, describeExit } from '../instances/worker-exit.ts';
 

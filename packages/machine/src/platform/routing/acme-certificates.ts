@@ -5,24 +5,24 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Acme } from '../../../routing/options.ts';
-import { defined } from '../../../base/defined.ts';
-import { messageOf, OperationError } from '../../../base/errors.ts';
-import { readIfThere, writeJson } from '../../../base/files.ts';
-import { printable } from '../../../base/format.ts';
-import { makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
-import { makeAccountKey } from '../../../routing/router/acme/account-key.ts';
-import { orderCertificate, RateLimited } from '../../../routing/router/acme/order-certificate.ts';
+import type { Acme } from '../../../../router/src/options.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { messageOf, OperationError } from '../../../../base/src/errors.ts';
+import { readIfThere, writeJson } from '../../../../base/src/files.ts';
+import { printable } from '../../../../base/src/format.ts';
+import { makeGroupCertificate } from '../../../../mariadb/src/group-certificate.ts';
+import { makeAccountKey } from '../../../../router/src/router/acme/account-key.ts';
+import { orderCertificate, RateLimited } from '../../../../router/src/router/acme/order-certificate.ts';
 import {
   isOrderDue,
   needsCertificate,
   orderProblem,
   type AcmeHost,
   type Issuance,
-} from '../../../routing/router/acme/renewal.ts';
-import { suggestedRenewal } from '../../../routing/router/acme/renewal-information.ts';
-import { readCertificate, type Certificate } from '../../../routing/router/certificate.ts';
-import type { RouterObservation } from '../../observation.ts';
+} from '../../../../router/src/router/acme/renewal.ts';
+import { suggestedRenewal } from '../../../../router/src/router/acme/renewal-information.ts';
+import { readCertificate, type Certificate } from '../../../../router/src/router/certificate.ts';
+import type { RouterObservation } from '../../../../engine/src/platform/observation.ts';
 import { generatedValue } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 

@@ -2,19 +2,19 @@
  * The router's TLS certificates on a machine: those in the user's secrets, which are read from their files whenever they
  * are needed, followed by those from ACME.
  */
-import { defined } from '../../../base/defined.ts';
-import { onlyUserError, UserError } from '../../../base/errors.ts';
-import type { App } from '../../../app/model.ts';
-import { tlsSecrets } from '../../../app/tls-secrets.ts';
-import { thumbprintOf } from '../../../routing/router/acme/account-key.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { onlyUserError, UserError } from '../../../../base/src/errors.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
+import { thumbprintOf } from '../../../../router/src/router/acme/account-key.ts';
 import {
   CERTIFICATE_KEY,
   expiryWarning,
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
-} from '../../../routing/router/certificate.ts';
-import type { RouterObservation } from '../../observation.ts';
+} from '../../../../router/src/router/certificate.ts';
+import type { RouterObservation } from '../../../../engine/src/platform/observation.ts';
 import { userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { acmeAccountKey, AcmeCertificates } from './acme-certificates.ts';

@@ -1,27 +1,27 @@
 /** The HAProxy process on a machine. It runs in `.holdfast/routing`, next to its configuration and maps. */
 import { basename, join } from 'node:path';
-import { defined } from '../../../base/defined.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { sleep } from '../../../base/sleep.ts';
-import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
-import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
-import { TrafficGuard } from '../../../routing/router/runtime/traffic-guard.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
-import { RouterFiles } from '../../../routing/router/router-files.ts';
-import { isBalanced, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
-import { RouterUnreachable, RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
-import { stateAfterEnd } from '../../../base/backoff.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { sleep } from '../../../../base/src/sleep.ts';
+import { haproxyArguments } from '../../../../router/src/router/config/haproxy-config.ts';
+import { HaproxyRouter, type ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
+import { TrafficGuard } from '../../../../router/src/router/runtime/traffic-guard.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { RouterChanges, type RouterStructure } from '../../../../router/src/router/router-changes.ts';
+import { RouterFiles } from '../../../../router/src/router/router-files.ts';
+import { isBalanced, type RouterSpec } from '../../../../router/src/router/config/router-spec.ts';
+import { RouterUnreachable, RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
+import { stateAfterEnd } from '../../../../base/src/backoff.ts';
 import type {
   BackendObservation,
   InstanceObservation,
   OpenToUsers,
   RoutedServer,
   RouterObservation,
-} from '../../observation.ts';
-import { ResolvedAppOutdated, type VersionProbes } from '../../platform.ts';
-import { requireProgram } from '../../../base/programs.ts';
-import { masterSocketArguments } from '../../../base/liveness/probes.ts';
+} from '../../../../engine/src/platform/observation.ts';
+import { ResolvedAppOutdated, type VersionProbes } from '../../../../engine/src/platform/platform.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import { masterSocketArguments } from '../../../../base/src/liveness/probes.ts';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
@@ -34,9 +34,9 @@ import { releasePorts } from '../ports/reservations.ts';
 import { fixedPortsOwner } from '../ports/saved-ports.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import type { TableFiles } from './table-files.ts';
-import { sendOnce } from '../../smoke-request.ts';
+import { sendOnce } from '../../../../engine/src/platform/smoke-request.ts';
 import { internalRouterUrl } from '../instances/service-environment.ts';
-import { MaintenanceDrain } from '../../../routing/router/runtime/maintenance-drain.ts';
+import { MaintenanceDrain } from '../../../../router/src/router/runtime/maintenance-drain.ts';
 
 /** For this many ms after its start, HAProxy not responding is not reported as a problem. */
 const LISTENS_WITHIN = 2_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../app/parse.ts';
-import type { InstanceObservation, InstanceState } from '../../observation.ts';
-import { sampleInstance } from '../../../../test/support/sample-observations.ts';
+import { parseApp } from '../../../../spec/src/parse.ts';
+import type { InstanceObservation, InstanceState } from '../../../../engine/src/platform/observation.ts';
+import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
 
 const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];

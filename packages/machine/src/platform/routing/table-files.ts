@@ -6,11 +6,11 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { OperationError } from '../../../base/errors.ts';
-import { decodeStored, encodeStored } from '../../../routing/handoff/stored-table.ts';
-import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { parseHistory, withChange, type TableChange } from '../../../routing/table-history.ts';
-import { readIfThere, writeJson } from '../../../base/files.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { decodeStored, encodeStored } from '../../../../router/src/handoff/stored-table.ts';
+import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { parseHistory, withChange, type TableChange } from '../../../../router/src/table-history.ts';
+import { readIfThere, writeJson } from '../../../../base/src/files.ts';
 import { TableJournal } from './table-journal.ts';
 
 /** The history is computed after this delay, by which time the table has been sent to everything that waits for it. */

@@ -2,9 +2,9 @@
  * The listeners of the service proxy, an HAProxy that gives services stable TCP addresses on a machine, as Kubernetes Services do on
  * a cluster. Pure.
  */
-import type { App } from '../../../app/model.ts';
-import { addressedServices, portsOf } from '../../../app/service-variables.ts';
-import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { addressedServices, portsOf } from '../../../../spec/src/service-variables.ts';
+import { address, quoted, token } from '../../../../base/src/haproxy/syntax.ts';
 
 export const LOOPBACK = '127.0.0.1';
 

@@ -4,17 +4,17 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { App } from '../../../app/model.ts';
-import { restartsIn } from '../../../base/backoff.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { OperationError, UserError } from '../../../base/errors.ts';
-import { replaceFile } from '../../../base/files.ts';
-import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
-import { EXCLUSIVE_PORTS_LINE, UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
-import { pollUntil } from '../../../base/poll.ts';
-import { requireProgram } from '../../../base/programs.ts';
-import { masterSocketArguments } from '../../../base/liveness/probes.ts';
-import type { InstanceObservation, ServiceProxyObservation } from '../../observation.ts';
+import type { App } from '../../../../spec/src/model.ts';
+import { restartsIn } from '../../../../base/src/backoff.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { OperationError, UserError } from '../../../../base/src/errors.ts';
+import { replaceFile } from '../../../../base/src/files.ts';
+import { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
+import { EXCLUSIVE_PORTS_LINE, UNUSED_HTTP_CLIENT_LINE } from '../../../../base/src/haproxy/syntax.ts';
+import { pollUntil } from '../../../../base/src/poll.ts';
+import { requireProgram } from '../../../../base/src/programs.ts';
+import { masterSocketArguments } from '../../../../base/src/liveness/probes.ts';
+import type { InstanceObservation, ServiceProxyObservation } from '../../../../engine/src/platform/observation.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { takenPort } from '../ports/taken-port.ts';

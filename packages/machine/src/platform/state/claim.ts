@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EXISTED } from '../../../database/server/data-record.ts';
-import { checkpointFolder } from '../../../ledger/checkpoint-folder.ts';
-import { isMissing, writeJson } from '../../../base/files.ts';
+import { EXISTED } from '../../../../mariadb-ha/src/server/data-record.ts';
+import { checkpointFolder } from '../../../../ledger/src/checkpoint-folder.ts';
+import { isMissing, writeJson } from '../../../../base/src/files.ts';
 import { runningRecords } from '../processes/running-records.ts';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { removeRecord } from '../processes/process-record.ts';

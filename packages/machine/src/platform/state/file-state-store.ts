@@ -1,10 +1,10 @@
 /** Persists the controller's state in a file in the state folder. */
-import { OperationError } from '../../../base/errors.ts';
-import type { ControllerState, ControllerStateStore } from '../../platform.ts';
-import { readIfThere, writeJson } from '../../../base/files.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import type { ControllerState, ControllerStateStore } from '../../../../engine/src/platform/platform.ts';
+import { readIfThere, writeJson } from '../../../../base/src/files.ts';
 import type { StateFolder } from './state-folder.ts';
-import { defined } from '../../../base/defined.ts';
-import type { App, Service } from '../../../app/model.ts';
+import { defined } from '../../../../base/src/defined.ts';
+import type { App, Service } from '../../../../spec/src/model.ts';
 
 /**
  * The version of the stored application model. Increase it when the model changes incompatibly. An active application

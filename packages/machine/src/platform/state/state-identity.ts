@@ -4,10 +4,10 @@
  */
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { UserError } from '../../../base/errors.ts';
-import { readIfThere, writeJson, unlessMissing } from '../../../base/files.ts';
-import { parseJson } from '../../../base/or-undefined.ts';
-import { bootId } from '../../../base/process-identity.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { readIfThere, writeJson, unlessMissing } from '../../../../base/src/files.ts';
+import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { bootId } from '../../../../base/src/process-identity.ts';
 import type { StateFolder } from './state-folder.ts';
 
 export interface StateIdentity {

@@ -4,13 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
-import { listed, printable } from '../../../base/format.ts';
-import { quotedName } from '../../../database/accounts.ts';
-import { checksumOf, isSameChecksum } from '../../../database/compare/checksums.ts';
-import type { ListedTable } from '../../../database/compare/compared-table.ts';
-import { columnOf, listTables, readColumns, type Queryable } from '../../../database/compare/read-objects.ts';
-import { streamRows } from '../../../database/stream-rows.ts';
+import { messageOf, OperationError, UserError } from '../../../../base/src/errors.ts';
+import { listed, printable } from '../../../../base/src/format.ts';
+import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { checksumOf, isSameChecksum } from '../../../../mariadb/src/compare/checksums.ts';
+import type { ListedTable } from '../../../../mariadb/src/compare/compared-table.ts';
+import { columnOf, listTables, readColumns, type Queryable } from '../../../../mariadb/src/compare/read-objects.ts';
+import { streamRows } from '../../../../mariadb/src/stream-rows.ts';
 import { connect, type DatabaseTarget } from '../../connection/connect.ts';
 import { ByteSession, OWN_SETTINGS } from '../byte-session.ts';
 import { toBytes } from '../byte-string.ts';

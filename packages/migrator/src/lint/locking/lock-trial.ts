@@ -5,8 +5,8 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../database/accounts.ts';
-import { refusalNumber } from '../../../database/server-error.ts';
+import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
 import { alteredTable, altersTable, optimisesTable } from '../../sql/altered-table.ts';
 import { reasonOf } from '../../connection/connect.ts';
 import {

@@ -1,10 +1,10 @@
 /** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../database/accounts.ts';
-import { isAccepted } from '../../../database/server-error.ts';
-import { journalTable } from '../../../database/migration-hold.ts';
-import { leaseTable } from '../../../database/own-tables.ts';
+import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { isAccepted } from '../../../../mariadb/src/server-error.ts';
+import { journalTable } from '../../../../mariadb/src/migration-hold.ts';
+import { leaseTable } from '../../../../mariadb/src/own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
 /** Rows of larger tables are not compared. Writes to them show only in the affected-row count. */

@@ -5,10 +5,10 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../database/accounts.ts';
-import { refusalNumber } from '../../../database/server-error.ts';
-import { journalTable } from '../../../database/migration-hold.ts';
-import { leaseTable } from '../../../database/own-tables.ts';
+import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
+import { journalTable } from '../../../../mariadb/src/migration-hold.ts';
+import { leaseTable } from '../../../../mariadb/src/own-tables.ts';
 import { membersOf } from '../../record/schema-words.ts';
 
 export interface FillColumn {

@@ -4,9 +4,9 @@
  */
 import type { Client, Order } from 'acme-client';
 import type { Acme } from '../../options.ts';
-import { OperationError } from '../../../base/errors.ts';
-import { valueAt } from '../../../base/raw-value.ts';
-import { sleepOrThrow } from '../../../base/sleep.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
+import { valueAt } from '../../../../base/src/raw-value.ts';
+import { sleepOrThrow } from '../../../../base/src/sleep.ts';
 
 export interface CertificateOrder extends Pick<Acme, 'directory' | 'email'> {
   readonly host: string;

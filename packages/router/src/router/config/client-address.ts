@@ -3,8 +3,8 @@
  * to set it, because proxies pass on whatever else a client sends. X-Forwarded-For then has one address, and
  * X-Forwarded-Proto one protocol.
  */
-import { UserError } from '../../../base/errors.ts';
-import { token } from '../../../base/haproxy/syntax.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { token } from '../../../../base/src/haproxy/syntax.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 type Trust = Pick<RouterSpec, 'trustedProxies' | 'trustedHeaders' | 'ingressPort'>;

@@ -18,7 +18,7 @@ import {
   STICK_KEY_VARIABLE,
   STORES_ENDED_FLAG,
 } from './ended-sessions.ts';
-import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
+import { address, quoted, token } from '../../../../base/src/haproxy/syntax.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import {
   isSticky,
@@ -29,8 +29,8 @@ import {
   isBalanced,
 } from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
-import { reserveLines } from '../../../protocol/assigned-cookie.ts';
-import { keyLines, keyNeeded, keysSetBy } from '../../../protocol/user-key.ts';
+import { reserveLines } from '../../../../sessions/src/protocol/assigned-cookie.ts';
+import { keyLines, keyNeeded, keysSetBy } from '../../../../sessions/src/protocol/user-key.ts';
 import { rewriteLines } from './route-lines.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';

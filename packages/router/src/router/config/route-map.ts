@@ -12,10 +12,10 @@
  */
 import type { Redirect, RequestMatch, Route } from '../../options.ts';
 import { byPath, byPrecedence, hostsOf, isWildcard } from '../../request-match.ts';
-import { shortDigest } from '../../../base/digest.ts';
-import { UserError } from '../../../base/errors.ts';
-import { listed } from '../../../base/format.ts';
-import { token } from '../../../base/haproxy/syntax.ts';
+import { shortDigest } from '../../../../base/src/digest.ts';
+import { UserError } from '../../../../base/src/errors.ts';
+import { listed } from '../../../../base/src/format.ts';
+import { token } from '../../../../base/src/haproxy/syntax.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 /** The backends that respond with 404 and with a redirect. No service can have these names. */

@@ -1,7 +1,7 @@
 /** Counts and clears the sticky sessions on one server of a running router. */
 import { isLiveEntry } from '../config/ended-sessions.ts';
-import { token } from '../../../base/haproxy/syntax.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { token } from '../../../../base/src/haproxy/syntax.ts';
+import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /** A server, by its service and its numeric id. */
 export interface StickyServerRef {

@@ -5,7 +5,7 @@
  *
  * Between the two swaps of a full update the older epoch is reported, so an update that stops there is repeated.
  */
-import { OperationError } from '../../../base/errors.ts';
+import { OperationError } from '../../../../base/src/errors.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 import {
   changesFile,
@@ -16,7 +16,7 @@ import {
   ownerMap,
 } from '../config/router-maps.ts';
 import { mapValue, preparedVersion } from './runtime-replies.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /** A command and its payload must fit into HAProxy's 16 KiB buffer. */
 const PAYLOAD_BYTES = 12_000;

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { version } from '../../../../base/own-build.ts';
-import { valueAt } from '../../../../base/raw-value.ts';
-import type { KubeObject } from '../../../../kube/kube-object.ts';
-import { appCustomResourceDefinition } from '../../../../platform/kubernetes/crd/app-definition.ts';
-import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
-import { ARCHITECTURE_LABEL } from '../../../../platform/kubernetes/objects/names.ts';
+import { version } from '../../../../../base/src/own-build.ts';
+import { valueAt } from '../../../../../base/src/raw-value.ts';
+import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
+import { appCustomResourceDefinition } from '../../../platform/crd/app-definition.ts';
+import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
+import { ARCHITECTURE_LABEL } from '../../../platform/objects/names.ts';
 import { INSTALLED_BY } from './controller-plan.ts';
 
 export const CONTROLLER = { namespace: 'holdfast-system', name: 'holdfast' } as const;

@@ -8,10 +8,10 @@ import {
   resolveContext,
   type BuildContext,
   type ContextFolder,
-} from '../../../../app/build-context/context-entries.ts';
-import { privateFiles } from '../../../../app/build-context/private-files.ts';
-import type { Build } from '../../../../app/service-model.ts';
-import { UserError } from '../../../../base/errors.ts';
+} from '../../../../../init/src/build-context/context-entries.ts';
+import { privateFiles } from '../../../../../init/src/build-context/private-files.ts';
+import type { Build } from '../../../../../spec/src/service-model.ts';
+import { UserError } from '../../../../../base/src/errors.ts';
 
 export interface BuildInput extends BuildContext {
   /** Such as `linux/amd64`. */

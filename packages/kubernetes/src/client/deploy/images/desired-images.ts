@@ -1,14 +1,14 @@
 /** Lists the images that a deploy needs, and says for which platform they are built. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { contextFolders } from '../../../../app/build-context/context-entries.ts';
-import { namedSecrets } from '../../../../app/build-context/named-secrets.ts';
-import type { Build } from '../../../../app/service-model.ts';
-import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
-import { defined } from '../../../../base/defined.ts';
-import type { Environment } from '../../../../base/environment.ts';
-import { errorCode, messageOf, UserError } from '../../../../base/errors.ts';
-import { version } from '../../../../base/own-build.ts';
+import { contextFolders } from '../../../../../init/src/build-context/context-entries.ts';
+import { namedSecrets } from '../../../../../init/src/build-context/named-secrets.ts';
+import type { Build } from '../../../../../spec/src/service-model.ts';
+import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
+import { defined } from '../../../../../base/src/defined.ts';
+import type { Environment } from '../../../../../base/src/environment.ts';
+import { errorCode, messageOf, UserError } from '../../../../../base/src/errors.ts';
+import { version } from '../../../../../base/src/own-build.ts';
 import type { ClusterFile } from '../cluster-file.ts';
 import { contentTag, refusePrivateFiles, resolveBuild, type ImageSource } from './build-context.ts';
 import type { ImageName } from './image-store.ts';

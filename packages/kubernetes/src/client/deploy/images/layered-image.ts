@@ -6,10 +6,10 @@ import {
   copiedFolder,
   resolveContext,
   type ContextFolder,
-} from '../../../../app/build-context/context-entries.ts';
-import type { Build } from '../../../../app/service-model.ts';
-import { sha256 } from '../../../../base/digest.ts';
-import type { Environment } from '../../../../base/environment.ts';
+} from '../../../../../init/src/build-context/context-entries.ts';
+import type { Build } from '../../../../../spec/src/service-model.ts';
+import { sha256 } from '../../../../../base/src/digest.ts';
+import type { Environment } from '../../../../../base/src/environment.ts';
 import { contentTag, TAG_LENGTH, type BuildInput, type ImageSource } from './build-context.ts';
 import { builderFolder } from './builder.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../app/parse.ts';
-import type { Node } from '../../../../platform/kubernetes/observe/kinds.ts';
+import { appFromData } from '../../../../../spec/src/parse.ts';
+import type { Node } from '../../../platform/observe/kinds.ts';
 import { withDeployedAdditions } from '../built-images.ts';
 import type { ClusterFile } from '../cluster-file.ts';
 import { onArchitecture, platformOf, requireControllerNode, usableNodes } from './node-platform.ts';

@@ -1,11 +1,11 @@
 /** Decides for which platform images are built, and keeps their pods on its nodes. Pure. */
-import type { App } from '../../../../app/model.ts';
-import type { Environment } from '../../../../base/environment.ts';
-import { UserError } from '../../../../base/errors.ts';
-import { entriesOf, isMap, valueAt } from '../../../../base/raw-value.ts';
-import { ARCHITECTURE_LABEL } from '../../../../platform/kubernetes/objects/names.ts';
-import type { Node } from '../../../../platform/kubernetes/observe/kinds.ts';
-import { isWorker } from '../../../../platform/kubernetes/observe/placement.ts';
+import type { App } from '../../../../../spec/src/model.ts';
+import type { Environment } from '../../../../../base/src/environment.ts';
+import { UserError } from '../../../../../base/src/errors.ts';
+import { entriesOf, isMap, valueAt } from '../../../../../base/src/raw-value.ts';
+import { ARCHITECTURE_LABEL } from '../../../platform/objects/names.ts';
+import type { Node } from '../../../platform/observe/kinds.ts';
+import { isWorker } from '../../../platform/observe/placement.ts';
 import type { ClusterFile } from '../cluster-file.ts';
 
 /** Returns the nodes that would take the application's pods. A cloud's system nodes are tainted, and may have another architecture. */

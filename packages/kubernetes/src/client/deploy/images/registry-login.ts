@@ -4,9 +4,9 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Environment } from '../../../../base/environment.ts';
-import { errorCode, UserError } from '../../../../base/errors.ts';
-import { entriesOf, valueAt } from '../../../../base/raw-value.ts';
+import type { Environment } from '../../../../../base/src/environment.ts';
+import { errorCode, UserError } from '../../../../../base/src/errors.ts';
+import { entriesOf, valueAt } from '../../../../../base/src/raw-value.ts';
 
 export interface Login {
   readonly username: string;

@@ -2,13 +2,13 @@
 import { request as secureRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { urlToHttpOptions } from 'node:url';
-import { sha256 } from '../../../../base/digest.ts';
-import type { Environment } from '../../../../base/environment.ts';
-import { messageOf, OperationError, UserError } from '../../../../base/errors.ts';
-import { sendRequest } from '../../../../base/http-request.ts';
-import { proxyFor } from '../../../../base/proxy.ts';
-import { valueAt } from '../../../../base/raw-value.ts';
-import { connectionPool } from '../../../../base/tunnel.ts';
+import { sha256 } from '../../../../../base/src/digest.ts';
+import type { Environment } from '../../../../../base/src/environment.ts';
+import { messageOf, OperationError, UserError } from '../../../../../base/src/errors.ts';
+import { sendRequest } from '../../../../../base/src/http-request.ts';
+import { proxyFor } from '../../../../../base/src/proxy.ts';
+import { valueAt } from '../../../../../base/src/raw-value.ts';
+import { connectionPool } from '../../../../../base/src/tunnel.ts';
 import { basicAuth, type Login } from './registry-login.ts';
 
 export interface Registry {
