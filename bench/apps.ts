@@ -1,6 +1,6 @@
 /** Measures one Kubernetes controller with 10 and with 100 Apps: when they are created, after its restart, and at rest. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { auditLog, isWrite } from '../e2e/kubernetes/support/audit.ts';
 import type { TestCluster } from '../e2e/kubernetes/support/cluster.ts';
 import { CONTROLLER_USER } from '../e2e/kubernetes/support/controllers.ts';

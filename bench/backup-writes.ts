@@ -3,11 +3,11 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { sequenceOf } from '../packages/mariadb-ha/src/replication/gtid.ts';
-import { S3Server } from '../packages/backup/test/s3-server.ts';
-import { createShop, filesBelow, inBucket, must, start } from '../packages/backup/test/shop.ts';
-import type { AppFolder } from '../packages/machine/test/app-folder.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { createShop, filesBelow, inBucket, must, start } from '@holdfast/backup/testing/shop';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { median, spread, type Measurement } from './measurement.ts';
 import { cpuSeconds } from './process-cost.ts';
 

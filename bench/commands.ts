@@ -1,6 +1,6 @@
 /** Measures the CPU time of short commands, which is mostly that of loading their code. */
 import { execFileSync } from 'node:child_process';
-import { program } from '../packages/testing/src/programs.ts';
+import { program } from '@holdfast/testing/programs';
 import type { Bench } from './bench.ts';
 import { Example } from './example.ts';
 import { median, spread } from './measurement.ts';

@@ -4,12 +4,12 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../packages/testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { MYSQL2, RunningDriver, WORK_TABLE } from '../e2e/machine/drivers/drivers.ts';
 import { killPrimary } from '../e2e/machine/drivers/kill-primary.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { untilRedundant, write } from '../packages/machine/test/database-sql.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 import type { Bench } from './bench.ts';
 import { TIMES } from './database.ts';
 import { median, spread, type Measurement } from './measurement.ts';

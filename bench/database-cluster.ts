@@ -4,8 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { PORTS } from '../packages/kubernetes/src/platform/objects/names.ts';
-import type { Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
+import { PORTS, type Pod } from '@holdfast/kubernetes/drills';
 import { startHoldfast } from '../e2e/kubernetes/support/holdfast.ts';
 import { ReplicatedApp } from '../e2e/kubernetes/support/replicated-app.ts';
 import type { Bench } from './bench.ts';

@@ -3,7 +3,7 @@
  * measures them under load.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { ReplicatedDatabase } from '../packages/mariadb-ha/test/replicated.ts';
+import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
 import type { Bench } from './bench.ts';
 import { TIMES, untilAllJoined } from './database.ts';
 import { median, spread, type Measurement } from './measurement.ts';

@@ -1,8 +1,7 @@
 /** The Deployments whose release by hand `holdfast deploy` is compared with. */
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import type { KubeClient } from '../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
 
 /**
  * `same` has the pods that Holdfast creates, so the difference is the cost of the command and the controller. `plain`

@@ -8,10 +8,10 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { controlSocket, stateFolder } from '../packages/machine/src/platform/state/state-folder.ts';
-import type { Status } from '../packages/engine/src/platform/status.ts';
-import { freePort } from '../packages/testing/src/free-port.ts';
-import { program } from '../packages/testing/src/programs.ts';
+import type { Status } from '@holdfast/engine/status';
+import { controlSocket, stateFolder } from '@holdfast/machine/drills';
+import { freePort } from '@holdfast/testing/free-port';
+import { program } from '@holdfast/testing/programs';
 import { eventually } from './condition.ts';
 import { findProcesses } from './process-cost.ts';
 

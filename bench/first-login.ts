@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { RESOURCE_TYPES } from '../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
 import { repository } from '../test/cluster/run-script.ts';
-import { until } from '../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { APP_CHART_IMAGE, type Holdfast } from '../e2e/kubernetes/support/holdfast.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { throwawayNamespace } from './throwaway-namespace.ts';

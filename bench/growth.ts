@@ -1,5 +1,5 @@
 /** Measures the same work at the usual size and at ten times that, in elapsed time and in CPU time. */
-import { messageOf } from '../packages/base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import { format, median, type Measurement } from './measurement.ts';
 
 export const FACTOR = 10;

@@ -1,10 +1,10 @@
 /** Runs a service with handoff on a machine under an open-loop load of session writes, and times changes to it. */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../packages/engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
 import { isEvenOver } from '../e2e/machine/handoff/notes-app.ts';
-import { askAs } from '../packages/router/test/load.ts';
-import { AppFolder, type AppFolderOptions } from '../packages/machine/test/app-folder.ts';
+import { askAs } from '@holdfast/router/testing/load';
+import { AppFolder, type AppFolderOptions } from '@holdfast/machine/testing/app-folder';
 import { SteadyLoad, type Outcome } from './steady-load.ts';
 
 /** Session writes per second, over all users. */

@@ -1,5 +1,5 @@
 /** Measures the latency of session writes while a service with handoff is scaled up, scaled down and restarted. */
-import { fixture } from '../packages/testing/src/programs.ts';
+import { fixture } from '@holdfast/testing/programs';
 import type { Bench } from './bench.ts';
 import { HandoffScene, RATE, type TimedChange } from './handoff-scene.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';

@@ -3,11 +3,10 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { requireProgram } from '../packages/base/src/programs.ts';
-import { haproxyArguments } from '../packages/router/src/router/config/haproxy-config.ts';
-import type { RouterSockets } from '../packages/router/src/router/config/router-spec.ts';
-import { infoField } from '../packages/router/src/router/runtime/runtime-replies.ts';
-import { RuntimeSocket } from '../packages/base/src/haproxy/runtime-socket.ts';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import { requireProgram } from '@holdfast/base/processes';
+import { haproxyArguments } from '@holdfast/router/config';
+import { infoField, type RouterSockets } from '@holdfast/router/testing';
 import { eventually } from './condition.ts';
 import { cpuSeconds } from './process-cost.ts';
 

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { defined } from '../packages/base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import type { Bench } from './bench.ts';
 import { Example } from './example.ts';
 import type { Measurement } from './measurement.ts';

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseConnectionUrl } from '../packages/mariadb/src/connection-url.ts';
+import { parseConnectionUrl } from '@holdfast/mariadb';
 import { ask } from '../e2e/machine/database/dumps/shop.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

@@ -10,7 +10,7 @@ import { connect, type Socket } from 'node:net';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePort } from '../packages/testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 
 const VERSION = 'v2.15.3';
 export const HOW_TO_GET = `go install github.com/nats-io/nats-server/v2@${VERSION}`;

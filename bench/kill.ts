@@ -3,10 +3,10 @@
  * replaced, and counts the failed requests.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { controlClient } from '../packages/machine/src/client/control-client.ts';
-import type { InstanceStatus, Status } from '../packages/engine/src/platform/status.ts';
-import { HaproxyRouter } from '../packages/router/src/router/runtime/haproxy-router.ts';
-import { RuntimeSocket } from '../packages/base/src/haproxy/runtime-socket.ts';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import type { InstanceStatus, Status } from '@holdfast/engine/status';
+import { controlClient } from '@holdfast/machine/drills';
+import { HaproxyRouter } from '@holdfast/router/runtime';
 import type { Bench } from './bench.ts';
 import { eventually } from './condition.ts';
 import { Example } from './example.ts';

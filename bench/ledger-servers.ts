@@ -3,9 +3,9 @@
  * share this machine, and are configured as by `up`.
  */
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { ReplicatedDatabase } from '../packages/mariadb-ha/test/replicated.ts';
-import { LedgerProcesses } from '../packages/ledger/test/ledger-processes.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
+import { LedgerProcesses } from '@holdfast/ledger/testing/ledger-processes';
 import type { Bench } from './bench.ts';
 import { BATCH, makePlainTable, PAYLOAD, plainRate, rateOf } from './ledger-load.ts';
 import { median, spread, type Measurement } from './measurement.ts';

@@ -2,9 +2,9 @@
  * Compares a log of ten million entries with the same log when it was short, for appends, reads, proofs and restarts.
  * Keys increase, as order numbers and UUIDv7 do.
  */
-import type { Ledger } from '../packages/ledger/src/client/ledger.ts';
-import { LedgerProcesses } from '../packages/ledger/test/ledger-processes.ts';
-import { startMariadb } from '../packages/mariadb-ha/test/mariadb.ts';
+import type { Ledger } from '@holdfast/ledger/client';
+import { LedgerProcesses } from '@holdfast/ledger/testing/ledger-processes';
+import { startMariadb } from '@holdfast/mariadb-ha/testing/mariadb';
 import type { Bench } from './bench.ts';
 import { DURABLE } from './ledger.ts';
 import { rateOf } from './ledger-load.ts';

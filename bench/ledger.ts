@@ -3,10 +3,10 @@
  * JetStream. All three sync before acknowledging, and everything shares this machine.
  */
 import { createConnection, type Connection } from 'mysql2/promise';
-import type { Ledger } from '../packages/ledger/src/client/ledger.ts';
-import { itemTable } from '../packages/mariadb/src/ledger-tables.ts';
-import { LedgerProcesses } from '../packages/ledger/test/ledger-processes.ts';
-import { startMariadb } from '../packages/mariadb-ha/test/mariadb.ts';
+import type { Ledger } from '@holdfast/ledger/client';
+import { itemTable } from '@holdfast/mariadb/tables';
+import { LedgerProcesses } from '@holdfast/ledger/testing/ledger-processes';
+import { startMariadb } from '@holdfast/mariadb-ha/testing/mariadb';
 import type { Bench } from './bench.ts';
 import { HOW_TO_GET, startJetStream, type JetStream } from './jetstream.ts';
 import {

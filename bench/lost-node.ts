@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { join } from 'node:path';
-import { sleep } from '../packages/base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { NodeLoss, NODES, PATIENCE } from '../e2e/kubernetes/support/node-loss.ts';
 import { NOTES } from '../e2e/kubernetes/support/small-app.ts';
 import { READY_WITHIN } from '../e2e/kubernetes/support/test-app.ts';

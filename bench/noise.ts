@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
-import { findProgram, type Program } from '../packages/base/src/programs.ts';
+import { findProgram, type Program } from '@holdfast/base/processes';
 import { median, spread, type Measurement } from './measurement.ts';
 
 const TIMES = 11;

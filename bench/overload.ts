@@ -6,12 +6,11 @@ import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { FileLeaseStore } from '../packages/mariadb-ha/src/cluster/file-lease-store.ts';
-import { timedQuery } from '../packages/mariadb/src/timed-query.ts';
-import { leaseFolder } from '../packages/machine/src/platform/state/state-folder.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { leaseFolder } from '@holdfast/machine/testing';
+import { connectionOptions, timedQuery } from '@holdfast/mariadb';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
 import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';
 

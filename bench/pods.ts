@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { RESOURCE_TYPES } from '../packages/kube/src/kube-object.ts';
-import type { Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { Pod } from '@holdfast/kubernetes/drills';
 import { Community } from '../e2e/kubernetes/support/community.ts';
 import { migrationsWithMembers } from '../e2e/kubernetes/support/example.ts';
 import { CONTROLLER_NAMESPACE, startHoldfast } from '../e2e/kubernetes/support/holdfast.ts';

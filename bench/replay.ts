@@ -1,12 +1,16 @@
 /** Measures what a bucket's latency adds to reading and to deleting the log of a busy day. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Archive } from '../packages/backup/src/archive/archive.ts';
-import { entryName, RANGE_ENTRIES, rangeOf } from '../packages/backup/src/archive/format.ts';
-import { mergeRange } from '../packages/backup/src/archive/merge-log.ts';
-import { chainOf } from '../packages/backup/src/archive/read-log.ts';
-import { openStore } from '../packages/backup/src/store/open-store.ts';
-import { s3Mock } from '../packages/backup/test/stores/s3-mock.ts';
+import {
+  Archive,
+  chainOf,
+  entryName,
+  mergeRange,
+  openStore,
+  RANGE_ENTRIES,
+  rangeOf,
+} from '@holdfast/backup/testing';
+import { s3Mock } from '@holdfast/backup/testing/stores/s3-mock';
 import type { Bench } from './bench.ts';
 
 /** A day has an entry every 400 ms. The results of an hour's entries are scaled up to that. */

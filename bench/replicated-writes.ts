@@ -2,8 +2,8 @@
  * Compares single-row INSERTs through `DATABASE_URL` with those to stock MariaDB. Only one setup runs at a time, so that idle agents take no
  * CPU from the baseline.
  */
-import type { SeveralServers } from '../packages/mariadb/src/several-servers.ts';
-import { pollUntil } from '../packages/base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import type { Bench } from './bench.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';
 import { sysbench } from './sysbench.ts';

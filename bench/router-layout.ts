@@ -1,6 +1,7 @@
 /** The proxy configurations that the router benchmark compares. Pure. */
-import type { Route } from '../packages/router/src/options.ts';
-import type { RouterSockets, RouterSpec } from '../packages/router/src/router/config/router-spec.ts';
+import type { RouterSpec } from '@holdfast/router/config';
+import type { Route } from '@holdfast/router/options';
+import type { RouterSockets } from '@holdfast/router/testing';
 
 export const HOST = '127.0.0.1';
 /** The user key of the stateful service. */

@@ -6,7 +6,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../packages/testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import type { Bench } from './bench.ts';
 import { Haproxy, runtimeSocket } from './haproxy.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';

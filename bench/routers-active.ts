@@ -3,16 +3,11 @@
  * server's watch event until all routers report its epoch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Informer } from '../packages/kube/src/watch/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../packages/kube/src/kube-object.ts';
-import { namesOf } from '../packages/kubernetes/src/platform/objects/names.ts';
-import type { Pod, Secret } from '../packages/kubernetes/src/platform/observe/kinds.ts';
-import {
-  routerStates,
-  tokenSecret,
-  type RouterStates,
-} from '../packages/kubernetes/src/platform/routers/router-states.ts';
-import { decodeTableText } from '../packages/router/src/router/published-structure.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { Informer } from '@holdfast/kube/controllers';
+import { namesOf, type Pod } from '@holdfast/kubernetes/drills';
+import { routerStates, tokenSecret, type RouterStates, type Secret } from '@holdfast/kubernetes/testing';
+import { decodeTableText } from '@holdfast/router/plan';
 import type { Community } from '../e2e/kubernetes/support/community.ts';
 
 const APP = 'community';

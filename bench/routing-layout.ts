@@ -1,6 +1,5 @@
 /** The proxy configurations that the routing benchmark compares. Pure. */
-import { haproxyConfig } from '../packages/router/src/router/config/haproxy-config.ts';
-import type { RouterSockets } from '../packages/router/src/router/config/router-spec.ts';
+import { haproxyConfig, type RouterSockets } from '@holdfast/router/testing';
 import { HOST, USER_HEADER, type PlaneSpec } from './router-layout.ts';
 
 export const SERVICE = 'login';

@@ -5,16 +5,15 @@
 import { once } from 'node:events';
 import { Agent, createServer, request, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createSessions, type Sessions } from '../packages/sessions/src/sessions.ts';
-import { settingsFrom } from '../packages/sessions/src/settings.ts';
-import { SLOTS } from '../packages/sessions/src/protocol/slot.ts';
+import { SLOTS } from '@holdfast/sessions/protocol';
+import { createSessions, settingsFrom, type Sessions } from '@holdfast/sessions/testing';
 import {
   encoded,
   nextTable,
   NO_TABLE,
   type TestSeat,
   type TestTable,
-} from '../packages/sessions/test/support/table.ts';
+} from '@holdfast/sessions/testing/support/table';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

@@ -2,9 +2,9 @@
  * Compares Holdfast's defaults for the redo log and the I/O capacity with MariaDB's, under sysbench's write load. Both
  * run on one server with the same data, whose `database.settings` change between the turns.
  */
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { readAll } from '../packages/machine/test/database-sql.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { readAll } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { sysbench } from './sysbench.ts';

@@ -5,8 +5,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readlinkSync } from 'node:fs';
-import { pollUntil } from '../packages/base/src/poll.ts';
-import { requireProgram } from '../packages/base/src/programs.ts';
+import { pollUntil } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
 import type { Example } from './example.ts';
 import { belongsTo, commandLine, findProcesses } from './process-cost.ts';
 

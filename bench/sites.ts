@@ -1,13 +1,13 @@
 /** Measures a replica site's lag and its promotions, between this machine and a cluster that share its CPUs. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, createPool, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { migratorUrl, must } from '../packages/backup/test/shop.ts';
-import { until } from '../packages/testing/src/until.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { migratorUrl, must } from '@holdfast/backup/testing/shop';
+import { until } from '@holdfast/testing/until';
 import { machineAndCluster, type TwoSites } from '../e2e/machine/site/machine-and-cluster.ts';
 import { createSite, FOLLOW, Orders, startPrimary, WITHIN } from '../e2e/machine/site/sites.ts';
-import { BUCKET, S3Server } from '../packages/backup/test/s3-server.ts';
-import { killNow, type AppFolder } from '../packages/machine/test/app-folder.ts';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
 import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';
 

@@ -2,13 +2,16 @@
  * Measures what ten times the services or instances cost without running them, and how soon a file past their limits is
  * refused.
  */
-import { MAX_MAP_ENTRIES } from '../packages/spec/src/schema/schema-terms.ts';
-import { tableAfterHandoff } from '../packages/router/src/handoff/after-handoff.ts';
-import { BATCH_LIMITS } from '../packages/router/src/handoff/batch-size.ts';
-import type { Participant } from '../packages/router/src/handoff/handoff-state.ts';
-import { nextChange, type HandoffChange } from '../packages/router/src/handoff/next-change.ts';
-import type { ReplicatedTable } from '../packages/router/src/handoff/replicated-table.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
+import {
+  BATCH_LIMITS,
+  nextChange,
+  tableAfterHandoff,
+  type Participant,
+  type ReplicatedTable,
+} from '@holdfast/router/handoff';
+import type { HandoffChange } from '@holdfast/router/testing';
+import { MAX_MAP_ENTRIES } from '@holdfast/spec/testing';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 

@@ -3,11 +3,10 @@
  * create and place the pods. This reports them as running, and Jobs as succeeded, without starting a container.
  */
 import type { Server } from 'node:http';
-import type { KubeClient } from '../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../packages/kube/src/kube-object.ts';
-import { Informer } from '../packages/kube/src/watch/informer.ts';
-import { KeyedQueue } from '../packages/kube/src/watch/keyed-queue.ts';
-import type { ConfigMap, Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject, type ObjectRef } from '@holdfast/kube';
+import { Informer, KeyedQueue } from '@holdfast/kube/controllers';
+import type { Pod } from '@holdfast/kubernetes/drills';
+import type { ConfigMap } from '@holdfast/kubernetes/testing';
 import { serveAs } from './stand-in-pods.ts';
 
 const NODES = ['node1', 'node2'];

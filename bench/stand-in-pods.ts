@@ -1,10 +1,9 @@
 /** What a controller can ask of a pod over the network, answered as a healthy pod of the example would. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { PORTS, SERVICE_LABEL } from '../packages/kubernetes/src/platform/objects/names.ts';
-import type { ConfigMap, Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
-import { decodeStructure, STRUCTURE_KEY } from '../packages/router/src/router/published-structure.ts';
-import type { RouterState } from '../packages/router/src/router/router-state.ts';
+import { PORTS, SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
+import type { ConfigMap } from '@holdfast/kubernetes/testing';
+import { decodeStructure, STRUCTURE_KEY, type RouterState } from '@holdfast/router/plan';
 
 /** Returns the objects in the pod's namespace. */
 export type Neighbors = () => { readonly pods: readonly Pod[]; readonly maps: readonly ConfigMap[] };

@@ -4,7 +4,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { parseConnectionUrl } from '../packages/mariadb/src/connection-url.ts';
+import { parseConnectionUrl } from '@holdfast/mariadb';
 
 /** Returns its report. */
 export async function sysbench(url: string, args: readonly string[]): Promise<string> {

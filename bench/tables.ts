@@ -1,10 +1,9 @@
 /** Measures the CPU time of the database's operations with 300 tables, and with ten times as many. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { orUndefined } from '../packages/base/src/or-undefined.ts';
-import { pollUntil } from '../packages/base/src/poll.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { untilRedundant, write } from '../packages/machine/test/database-sql.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { orUndefined, pollUntil } from '@holdfast/base';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 import type { Bench } from './bench.ts';
 import { format } from './measurement.ts';
 import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';

@@ -1,12 +1,12 @@
 /** Starts three database servers: Holdfast's, or stock MariaDB's, which flush every commit and have no agents or proxy. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../packages/mariadb/src/several-servers.ts';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { startGalera } from '../packages/migrator/test/galera.ts';
-import { AppFolder } from '../packages/machine/test/app-folder.ts';
-import { adminUrls, untilRedundant } from '../packages/machine/test/database-sql.ts';
-import { startMariadb, testAccounts } from '../packages/mariadb-ha/test/mariadb.ts';
-import { services } from '../packages/testing/src/services.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import { startGalera } from '@holdfast/migrator/testing/galera';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { adminUrls, untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { startMariadb, testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { services } from '@holdfast/testing/services';
 
 export interface ThreeServers {
   readonly writeUrl: string;

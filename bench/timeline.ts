@@ -1,8 +1,7 @@
 /** Records when the pods of a namespace reach each stage of their start, to show where the time of a deploy goes. */
-import type { KubeClient } from '../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../packages/kube/src/kube-object.ts';
-import { Informer } from '../packages/kube/src/watch/informer.ts';
-import { conditionOf, type Pod } from '../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { Informer } from '@holdfast/kube/controllers';
+import { conditionOf, type Pod } from '@holdfast/kubernetes/drills';
 
 export interface Timeline extends Disposable {
   /** Adds an event, and returns the seconds since the timeline began. */

@@ -1,10 +1,7 @@
 /** The volumes' part of the backup process by itself, for `volumes.ts`. It tells its parent how recent the files are, on request. */
-import { Archive } from '../packages/backup/src/archive/archive.ts';
-import type { LogArchiver } from '../packages/backup/src/archiver/log-archiver.ts';
-import { VolumeKeeper } from '../packages/backup/src/archiver/volume-keeper.ts';
-import type { Installation } from '../packages/backup/src/installation.ts';
-import { openStore } from '../packages/backup/src/store/open-store.ts';
-import { LocalVolume } from '../packages/backup/src/volumes/files/local-volume.ts';
+import type { Installation } from '@holdfast/backup';
+import { Archive, openStore, VolumeKeeper, type LogArchiver } from '@holdfast/backup/testing';
+import { LocalVolume } from '@holdfast/backup/volumes';
 
 const [root = '', to = '', endpoint = ''] = process.argv.slice(2);
 const settings = { to, endpoint, volumes: [{ name: 'uploads', perInstance: false, stops: [] }] };

@@ -6,12 +6,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Archive } from '../packages/backup/src/archive/archive.ts';
-import { FolderStore } from '../packages/backup/src/store/folder-store.ts';
-import { snapshotName } from '../packages/backup/src/volumes/snapshots/snapshot-format.ts';
-import { listSnapshots, readPiece, readSnapshot } from '../packages/backup/src/volumes/snapshots/snapshots.ts';
-import { pollUntil } from '../packages/base/src/poll.ts';
-import { BUCKET, S3Server } from '../packages/backup/test/s3-server.ts';
+import {
+  Archive,
+  FolderStore,
+  listSnapshots,
+  readPiece,
+  readSnapshot,
+  snapshotName,
+} from '@holdfast/backup/testing';
+import { pollUntil } from '@holdfast/base';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
 import type { Bench } from './bench.ts';
 import { format, median, type Measurement } from './measurement.ts';
 import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';

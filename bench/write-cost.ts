@@ -1,6 +1,6 @@
 /** Measures the latency of a single-row INSERT at several addresses, with clients that write as fast as they can. */
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { median, type Measurement } from './measurement.ts';
 
 const CLIENTS = 8;

@@ -1,9 +1,8 @@
 /** Compares Galera with three writers against one, on rows that no two clients share and on a few that all of them change. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../packages/mariadb/src/connection-url.ts';
-import { errorNumber } from '../packages/mariadb/src/server-error.ts';
-import { asMigrator, begin } from '../packages/mariadb-ha/test/by-topology.ts';
-import { ReplicatedDatabase } from '../packages/mariadb-ha/test/replicated.ts';
+import { connectionOptions, errorNumber } from '@holdfast/mariadb';
+import { asMigrator, begin } from '@holdfast/mariadb-ha/testing/by-topology';
+import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
 import type { Bench } from './bench.ts';
 import { median, type Measurement } from './measurement.ts';
 

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
-import { buildAssets } from '../packages/dashboard/src/build-assets.ts';
+import { buildAssets } from '@holdfast/dashboard/testing';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 

@@ -5,12 +5,12 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import { version } from '../packages/base/src/own-build.ts';
+import { version } from '@holdfast/base/processes';
 import {
   appCustomResourceDefinition,
   clusterFileSchema,
-} from '../packages/kubernetes/src/platform/crd/app-definition.ts';
-import type { FileSchema } from '../packages/kubernetes/src/platform/crd/structural-schema.ts';
+  type FileSchema,
+} from '@holdfast/kubernetes/testing';
 
 const BY = 'Written by scripts/charts.ts.';
 

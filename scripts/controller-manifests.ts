@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shortDigest } from '../packages/base/src/digest.ts';
+import { shortDigest } from '@holdfast/base';
 import { cacheFolder, repository } from '../test/cluster/run-script.ts';
 
 /** The first line of the file, which identifies its inputs. The CRD is not among them, because it comes from the code. */

@@ -1,5 +1,5 @@
 /** The examples in the reference of `holdfast.yaml`. A test checks that each is valid. */
-import { placementShape } from '../packages/spec/src/schema/placement-schema.ts';
+import { placementShape } from '@holdfast/spec/testing';
 
 export interface ReferenceSection {
   readonly title: string;

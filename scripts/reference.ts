@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { appJsonSchema } from '../packages/spec/src/schema/json-schema.ts';
-import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '../packages/base/src/units.ts';
-import { commandLine } from '../packages/cli/src/command-line.ts';
+import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '@holdfast/base/text';
+import { commandLine } from '@holdfast/cli/testing';
+import { appJsonSchema } from '@holdfast/spec/schema';
 import { SECTIONS, type ReferenceSection } from './reference-examples.ts';
 
 interface Schema {

@@ -1,9 +1,9 @@
 /** `npm run screenshots [SECONDS]`: runs the example under load for a while, and photographs its dashboard for the docs. */
 import { fileURLToPath } from 'node:url';
-import { sleep } from '../packages/base/src/sleep.ts';
-import { findUser, show } from '../packages/dashboard/test/browser.ts';
+import { sleep } from '@holdfast/base';
+import { findUser, show } from '@holdfast/dashboard/testing/browser';
 import { dashboardExample, MEMBERS, startDashboard } from '../e2e/machine/dashboard/running-example.ts';
-import { openPage } from '../packages/testing/src/browser.ts';
+import { openPage } from '@holdfast/testing/browser';
 import { killPrimary } from '../e2e/machine/example/example-folder.ts';
 import { logIn, SessionLoad } from '../e2e/machine/example/session-load.ts';
 import { crew, PASSWORD } from '../e2e/kubernetes/support/members.ts';

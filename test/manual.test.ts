@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parseApp } from '../packages/spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 
 const read = (file: string): string => readFileSync(file, 'utf8');
 

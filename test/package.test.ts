@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { version } from '../packages/base/src/own-build.ts';
-import { SessionUnavailableError } from '../packages/sessions/src/index.ts';
+import { version } from '@holdfast/base/processes';
+import { SessionUnavailableError } from '@holdfast/sessions/testing';
 
 test('CommonJS services can require the session modules', async () => {
   for (const [name, part] of [

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { appFromData, parseApp } from '@holdfast/spec/parse';
 import { SECTIONS } from '../scripts/reference-examples.ts';
 import { commandReference, fileReference, referencePages } from '../scripts/reference.ts';
-import { appFromData, parseApp } from '../packages/spec/src/parse.ts';
 
 test('the reference pages match the schema and the command line', () => {
   for (const [file, text] of Object.entries(referencePages())) {

@@ -21,7 +21,10 @@ describe('the activity of a replicated database on a cluster', () => {
 
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
-    const text = await readFile(new URL('../../packages/testing/fixtures/querying.ts', import.meta.url), 'utf8');
+    const text = await readFile(
+      new URL('../../packages/testing/fixtures/querying.ts', import.meta.url),
+      'utf8',
+    );
     await loadWithFile(holdfast.cluster, (await buildImages()).login, 'querying', {
       path: 'app/examples/community/login/main.ts',
       text,

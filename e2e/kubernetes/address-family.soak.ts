@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { isIPv6 } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { Community } from './support/community.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
-import type { Deployment, Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import type { Deployment, Pod } from '@holdfast/kubernetes/drills';
 import { changeOnAdmission } from './support/admission.ts';
 import { auditLog, isWrite } from './support/audit.ts';
 import { Community } from './support/community.ts';

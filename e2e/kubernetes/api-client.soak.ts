@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { Informer } from '../../packages/kube/src/watch/informer.ts';
-import { KubeClient } from '../../packages/kube/src/kube-client.ts';
-import { alreadyExists, isConflict } from '../../packages/kube/src/kube-error.ts';
-import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
-import { kubeconfigConnection } from '../../packages/kube/src/config/kubeconfig.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import {
+  alreadyExists,
+  isConflict,
+  keyOf,
+  KubeClient,
+  RESOURCE_TYPES,
+  type KubeObject,
+} from '@holdfast/kube';
+import { kubeconfigConnection } from '@holdfast/kube/config';
+import { Informer } from '@holdfast/kube/controllers';
+import { until } from '@holdfast/testing/until';
 import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
 
 interface ConfigMap extends KubeObject {

@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
-import { appFromData } from '../../packages/spec/src/parse.ts';
-import { renderedObjects } from '../../packages/kubernetes/src/platform/objects/rendered-objects.ts';
-import { IMAGES, podTemplates } from '../../packages/kubernetes/test/simulation/rendered.ts';
-import { valueAt } from '../../packages/base/src/raw-value.ts';
-import type { KubeObject } from '../../packages/kube/src/kube-object.ts';
-import type { Status } from '../../packages/engine/src/platform/status.ts';
-import { ciValues, exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
-import { HELMS, podIn, program, template } from '../../packages/kubernetes/test/charts/helm.ts';
-import { SCHEMA_LOCATION, writeObjectSchemas } from '../../packages/kubernetes/test/charts/object-schemas.ts';
+import { valueAt } from '@holdfast/base';
+import type { Status } from '@holdfast/engine/status';
+import type { KubeObject } from '@holdfast/kube';
+import { renderedObjects } from '@holdfast/kubernetes/testing';
+import { appFromData } from '@holdfast/spec/parse';
+import { IMAGES, podTemplates } from '@holdfast/kubernetes/testing/simulation/rendered';
+import { ciValues, exampleSpec } from '@holdfast/kubernetes/testing/charts/ci-values';
+import { HELMS, podIn, program, template } from '@holdfast/kubernetes/testing/charts/helm';
+import { SCHEMA_LOCATION, writeObjectSchemas } from '@holdfast/kubernetes/testing/charts/object-schemas';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
 
 const API_GROUPS = [

@@ -1,15 +1,10 @@
 /** Follows one application on a cluster from installation to removal. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import {
-  verifyInclusion,
-  type Entry,
-  type InclusionProof,
-  type Receipt,
-} from '../../packages/ledger/src/client/index.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import type { ConfigMap } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { ConfigMap } from '@holdfast/kubernetes/testing';
+import { verifyInclusion, type Entry, type InclusionProof, type Receipt } from '@holdfast/ledger/testing';
+import { exampleSpec } from '@holdfast/kubernetes/testing/charts/ci-values';
 import type { SessionLoad } from '../machine/example/session-load.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community } from './support/community.ts';

@@ -8,8 +8,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { APPLICATIONS, applicationImage, folderOf } from '../../packages/init/test/application-images.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { APPLICATIONS, applicationImage, folderOf } from '@holdfast/init/testing/application-images';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 

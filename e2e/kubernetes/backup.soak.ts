@@ -1,9 +1,9 @@
 /** Backs the example up on a cluster, to S3 and to a volume, and restores it. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { S3Server } from '../../packages/backup/test/s3-server.ts';
-import { assertRefused, createShop, inBucket, must, order, start } from '../../packages/backup/test/shop.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { assertRefused, createShop, inBucket, must, order, start } from '@holdfast/backup/testing/shop';
+import { until } from '@holdfast/testing/until';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';

@@ -1,9 +1,9 @@
 /** Installs, changes and removes both charts on a real API server, and checks the permissions that they grant. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { valueAt } from '../../packages/base/src/raw-value.ts';
-import { exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
-import { helm, HELMS, type HelmVersion } from '../../packages/kubernetes/test/charts/helm.ts';
+import { valueAt } from '@holdfast/base';
+import { exampleSpec } from '@holdfast/kubernetes/testing/charts/ci-values';
+import { helm, HELMS, type HelmVersion } from '@holdfast/kubernetes/testing/charts/helm';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
 
 let cluster: EmptyCluster;

@@ -3,14 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
-import { OWNED_KINDS } from '../../packages/kubernetes/src/platform/cluster-view.ts';
-import {
-  conditionOf,
-  type Condition,
-  type Pod,
-  isConditionTrue,
-} from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { conditionOf, isConditionTrue, type Pod } from '@holdfast/kubernetes/drills';
+import { OWNED_KINDS, type Condition } from '@holdfast/kubernetes/testing';
 import { logIn } from '../machine/example/session-load.ts';
 import { auditLog, isWrite, type AuditedRequest } from './support/audit.ts';
 import { Community, type Change } from './support/community.ts';

@@ -1,7 +1,7 @@
 /** Incidents in the dashboard, on a cluster with Galera. */
 import { test } from 'node:test';
-import type { KubeObject } from '../../packages/kube/src/kube-object.ts';
-import { S3Server } from '../../packages/backup/test/s3-server.ts';
+import type { KubeObject } from '@holdfast/kube';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
 import { FILES, goThroughIncidents, shopFile } from '../machine/dashboard/incidents.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';

@@ -5,9 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { parseConnectionUrl } from '../../packages/mariadb/src/connection-url.ts';
-import { PORTS } from '../../packages/kubernetes/src/platform/objects/names.ts';
-import { conditionOf } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { conditionOf, PORTS } from '@holdfast/kubernetes/drills';
+import { parseConnectionUrl } from '@holdfast/mariadb';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import {
   MAIL_PASSWORD,
   PAGE,

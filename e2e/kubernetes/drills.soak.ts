@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, beforeEach, describe, it, type TestContext } from 'node:test';
-import { primaryOf } from '../../packages/engine/src/platform/history/status-changes.ts';
-import { until } from '../../packages/testing/src/until.ts';
-import type { Drilled } from '../../packages/drills/test/drill-command.ts';
+import { primaryOf } from '@holdfast/engine/watchers';
+import { until } from '@holdfast/testing/until';
+import type { Drilled } from '@holdfast/drills/testing/drill-command';
 import { drilledApp, RATE, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
 
 /** What each drill moves, as `kindsOf` tells it. */

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { comparisonStatus } from '../../packages/mariadb-ha/src/verify/comparison-record.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { comparisonStatus } from '@holdfast/mariadb-ha/status';
 import { startHoldfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Exported } from '../../packages/kubernetes/src/client/export.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import type { Exported } from '@holdfast/kubernetes/testing';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { CONTROLLER_NAMESPACE, install, startHoldfast, type Holdfast } from './support/holdfast.ts';

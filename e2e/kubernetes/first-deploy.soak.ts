@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { appendFile, cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { version } from '../../packages/base/src/own-build.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { version } from '@holdfast/base/processes';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { until } from '@holdfast/testing/until';
 import type { TestCluster } from './support/cluster.ts';
 import { PASSWORD, startDistribution, USER } from './support/distribution.ts';
 import {

@@ -1,9 +1,9 @@
 /** Runs a framework-style application on a cluster, with its own migration command and a worker. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { version } from '../../packages/base/src/own-build.ts';
-import { until } from '../../packages/testing/src/until.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { version } from '@holdfast/base/processes';
+import { until } from '@holdfast/testing/until';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

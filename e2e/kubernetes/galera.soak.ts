@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { PORTS } from '../../packages/kubernetes/src/platform/objects/names.ts';
-import type { Status } from '../../packages/engine/src/platform/status.ts';
-import { randomFrom, type Random } from '../../packages/testing/src/random.ts';
+import type { Status } from '@holdfast/engine/status';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { PORTS } from '@holdfast/kubernetes/drills';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';

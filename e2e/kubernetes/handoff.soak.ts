@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import type { Pod } from '@holdfast/kubernetes/drills';
+import { until } from '@holdfast/testing/until';
 import { NoteLoad } from '../machine/handoff/note-load.ts';
-import { runTwice } from '../../packages/sessions/test/support/load.ts';
+import { runTwice } from '@holdfast/sessions/testing/support/load';
 import { controllers, leader } from './support/controllers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';

@@ -1,10 +1,10 @@
 /** Freezes and kills each process of the list of components in its pod. Those of different pods wait side by side. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { identify, isAlive, signalProcess } from '../../packages/base/src/process-identity.ts';
-import { PROCESSES, type ProcessOn } from '../../packages/engine/src/platform/components.ts';
-import type { Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { identify, isAlive, signalProcess } from '@holdfast/base/processes';
+import { PROCESSES, type ProcessOn } from '@holdfast/engine/status';
+import type { Pod } from '@holdfast/kubernetes/drills';
+import { until } from '@holdfast/testing/until';
 import { controllers, someLeader } from './support/controllers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { processesOf } from './support/pod-processes.ts';

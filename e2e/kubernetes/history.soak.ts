@@ -1,16 +1,16 @@
 /** The history, the metrics and the dashboard of an App on a cluster. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../packages/client/src/connect.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { primaryOf } from '../../packages/engine/src/platform/history/status-changes.ts';
-import { assertAccessible, findUser, show, VIEW_NAMES } from '../../packages/dashboard/test/browser.ts';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import { connect } from '@holdfast/client';
+import { primaryOf } from '@holdfast/engine/watchers';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { assertAccessible, findUser, show, VIEW_NAMES } from '@holdfast/dashboard/testing/browser';
 import { startDashboard } from '../machine/dashboard/running-example.ts';
-import { openPage } from '../../packages/testing/src/browser.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { openPage } from '@holdfast/testing/browser';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { startHoldfast } from './support/holdfast.ts';
 import { BY_HEADER, NOTES, smallApp } from './support/small-app.ts';
-import { PLATFORMS } from '../../packages/cli/src/platforms.ts';
 
 const WITHIN = 90_000;
 

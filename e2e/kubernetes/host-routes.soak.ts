@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { valueAt } from '../../packages/base/src/raw-value.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { cachedProgram } from '../../test/cluster/programs.ts';
-import { ask } from '../../packages/router/test/load.ts';
-import { makeCertificate, shownCertificate } from '../../packages/testing/src/certificates.ts';
+import { ask } from '@holdfast/router/testing/load';
+import { makeCertificate, shownCertificate } from '@holdfast/testing/certificates';
 import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NOTES, smallApp } from './support/small-app.ts';

@@ -9,10 +9,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { dumpFile } from '../machine/database/dumps/shop.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
-import { program } from '../../packages/testing/src/programs.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { program } from '@holdfast/testing/programs';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -1,8 +1,8 @@
 /** Uses the chart `app` with Helm 3 and then with Helm 4. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../packages/kube/src/kube-object.ts';
-import { exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { exampleSpec } from '@holdfast/kubernetes/testing/charts/ci-values';
 import { logIn } from '../machine/example/session-load.ts';
 import { Community } from './support/community.ts';
 import {

@@ -1,11 +1,11 @@
 /** Runs scheduled jobs on a cluster, with Kubernetes' own CronJob controller. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import type { JobStatus } from '../../packages/engine/src/platform/job-status.ts';
-import type { CronJob } from '../../packages/kubernetes/src/platform/jobs/cron-jobs.ts';
-import { until } from '../../packages/testing/src/until.ts';
-import { AppFolder, type Result } from '../../packages/machine/test/app-folder.ts';
+import type { JobStatus } from '@holdfast/engine/status';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { CronJob } from '@holdfast/kubernetes/testing';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, type Result } from '@holdfast/machine/testing/app-folder';
 import { startHoldfast } from './support/holdfast.ts';
 import { onCluster } from './support/shop-folder.ts';
 import { NOTES } from './support/small-app.ts';

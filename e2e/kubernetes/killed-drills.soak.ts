@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { delimiter, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { valueAt } from '../../packages/base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { until } from '@holdfast/testing/until';
 import { query } from './support/database-access.ts';
 import { drilledApp, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
 import { shopFolder } from './support/shop-folder.ts';

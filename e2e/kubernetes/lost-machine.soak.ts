@@ -1,8 +1,8 @@
 /** Loses a machine twice, and follows docs/operations/disaster-recovery.md: onto another machine, and then onto a cluster. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { loseMachine } from '../../packages/backup/test/shop.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { loseMachine } from '@holdfast/backup/testing/shop';
 import { MAIL_PASSWORD, pagesOf, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
 
 describe('a lost machine', () => {

@@ -1,8 +1,8 @@
 /** Migrations on a cluster: by a Job, exactly once whatever ends its pod. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import type { Job, Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { Job, Pod } from '@holdfast/kubernetes/drills';
 import { PaymentLoad } from '../machine/example/payment-load.ts';
 import { logIn, SessionLoad } from '../machine/example/session-load.ts';
 import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../machine/example/version-before.ts';

@@ -1,7 +1,7 @@
 /** An application whose cluster or namespace lacks something that it needs: the App says so, and what to do. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
 import { Community } from './support/community.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';

@@ -1,9 +1,9 @@
 /** Notifications and maintenance on a cluster, with the controller's own permissions and a receiver on this machine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { BUCKET, S3Server } from '../../packages/backup/test/s3-server.ts';
-import { AppFolder, type Result } from '../../packages/machine/test/app-folder.ts';
-import { URL_SECRET, WebhookReceiver } from '../../packages/engine/test/webhook-receiver.ts';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import { AppFolder, type Result } from '@holdfast/machine/testing/app-folder';
+import { URL_SECRET, WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 import { CONTROLLER_NAMESPACE, startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { onCluster } from './support/shop-folder.ts';
 import { NOTES } from './support/small-app.ts';

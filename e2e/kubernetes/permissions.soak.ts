@@ -3,10 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kubeconfigConnection } from '../../packages/kube/src/config/kubeconfig.ts';
-import { KubeClient } from '../../packages/kube/src/kube-client.ts';
-import { isForbidden } from '../../packages/kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { isForbidden, KubeClient, RESOURCE_TYPES } from '@holdfast/kube';
+import { kubeconfigConnection } from '@holdfast/kube/config';
 import { auditLog, type AuditedRequest } from './support/audit.ts';
 import { CONTROLLER_USER } from './support/controllers.ts';
 import { Community, type Change } from './support/community.ts';

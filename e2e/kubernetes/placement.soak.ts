@@ -1,8 +1,8 @@
 /** On nodes without zone labels, pods are spread by node, and the App reports what shares a node or is missing. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { AppFolder } from '../../packages/machine/test/app-folder.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import type { Community } from './support/community.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { killIn } from './support/pod-processes.ts';

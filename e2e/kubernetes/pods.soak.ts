@@ -1,9 +1,9 @@
 /** The example's pods under load, while quotas, limits and failing nodes get in their way. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { conditionOf, type Node, type Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { conditionOf, type Node, type Pod } from '@holdfast/kubernetes/drills';
+import { until } from '@holdfast/testing/until';
 import type { SessionLoad } from '../machine/example/session-load.ts';
 import type { Community } from './support/community.ts';
 import { DATABASE_POD, query } from './support/database-access.ts';

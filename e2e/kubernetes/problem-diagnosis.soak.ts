@@ -1,8 +1,8 @@
 /** The App names the real cause of a problem, and only a real termination begins a drain. The cases wait side by side. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { conditionOf, type Deployment, type Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { conditionOf, type Deployment, type Pod } from '@holdfast/kubernetes/drills';
 import { killController, someLeader } from './support/controllers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { killIn } from './support/pod-processes.ts';

@@ -1,8 +1,8 @@
 /** Every image comes from a registry that wants a login: the file names the Secret with it once, for all pods. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { exampleSpec } from '../../packages/kubernetes/test/charts/ci-values.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { exampleSpec } from '@holdfast/kubernetes/testing/charts/ci-values';
 import { buildImages } from './support/cluster.ts';
 import { Community } from './support/community.ts';
 import { CONTROLLER_NAMESPACE, install, startHoldfast, type Holdfast } from './support/holdfast.ts';

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Pod } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { Pod } from '@holdfast/kubernetes/drills';
 import type { AddressWriters } from './support/address-writers.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
 import { migrationsWithMembers } from './support/example.ts';

@@ -1,11 +1,10 @@
 /** On a cluster, too, the number of instances follows users and requests. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import type { Secret } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { routerStates, tokenSecret } from '../../packages/kubernetes/src/platform/routers/router-states.ts';
-import { until } from '../../packages/testing/src/until.ts';
-import { askAs } from '../../packages/router/test/load.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { routerStates, tokenSecret, type Secret } from '@holdfast/kubernetes/testing';
+import { until } from '@holdfast/testing/until';
+import { askAs } from '@holdfast/router/testing/load';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { TestApp } from './support/test-app.ts';
 

@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import { stringify } from 'yaml';
-import { until } from '../../packages/testing/src/until.ts';
-import { reportOf } from '../../packages/testing/src/reports.ts';
+import { until } from '@holdfast/testing/until';
+import { reportOf } from '@holdfast/testing/reports';
 import { buildImages } from './support/cluster.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
@@ -100,7 +100,10 @@ describe('the keys for third-party images, on a cluster', () => {
   let url: string;
   before(async () => {
     holdfast = resources.use(await startHoldfast());
-    const program = await readFile(new URL('../../packages/testing/fixtures/reporter.ts', import.meta.url), 'utf8');
+    const program = await readFile(
+      new URL('../../packages/testing/fixtures/reporter.ts', import.meta.url),
+      'utf8',
+    );
     await loadWithFile(holdfast.cluster, (await buildImages()).login, 'reporter', {
       path: PROGRAM.slice(1),
       text: program,

@@ -1,7 +1,7 @@
 /** Moves an application from a machine to a cluster and back, while a client keeps using the machine's URL. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must, untilBackup } from '../../packages/backup/test/shop.ts';
+import { must, untilBackup } from '@holdfast/backup/testing/shop';
 import { contentAt, Orders, untilSite } from '../machine/site/sites.ts';
 import { machineAndCluster } from '../machine/site/machine-and-cluster.ts';
 

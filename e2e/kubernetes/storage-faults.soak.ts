@@ -1,10 +1,10 @@
 /** A single server on a cluster whose volume is lost. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { parseStamp, type DataStamp } from '../../packages/mariadb-ha/src/server/data-stamp.ts';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import type { AppObject, ConfigMap } from '../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { appCondition } from '../../packages/kubernetes/src/platform/observe/readiness.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { appCondition, type AppObject } from '@holdfast/kubernetes/drills';
+import type { ConfigMap } from '@holdfast/kubernetes/testing';
+import { parseStamp, type DataStamp } from '@holdfast/mariadb-ha/server';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { undoOf } from '../machine/backup/file-server.ts';
-import { S3Server } from '../../packages/backup/test/s3-server.ts';
-import { inBucket } from '../../packages/backup/test/shop.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { inBucket } from '@holdfast/backup/testing/shop';
 import { Blog } from './support/blog.ts';
 import { startHoldfast } from './support/holdfast.ts';
 

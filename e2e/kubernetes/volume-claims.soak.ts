@@ -1,7 +1,7 @@
 /** The claims of volumes on a cluster. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { assertRefused } from '../../packages/backup/test/shop.ts';
+import { assertRefused } from '@holdfast/backup/testing/shop';
 import { Blog } from './support/blog.ts';
 import { startHoldfast } from './support/holdfast.ts';
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { buildWordPressImage } from '../../test/cluster/images.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { exampleFolder } from '../machine/example/example-folder.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

@@ -1,8 +1,8 @@
 /** Nodes in two zones: whichever of them fails as a whole, the other one has every session. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../packages/kube/src/kube-object.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { until } from '@holdfast/testing/until';
 import { NoteLoad } from '../machine/handoff/note-load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';

@@ -5,9 +5,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { version } from '../../packages/base/src/own-build.ts';
-import { resolveBuild } from '../../packages/kubernetes/src/client/deploy/images/build-context.ts';
-import { buildCommand } from '../../packages/kubernetes/src/client/deploy/images/builder.ts';
+import { version } from '@holdfast/base/processes';
+import { buildCommand, resolveBuild } from '@holdfast/kubernetes/testing';
 import {
   CACHE,
   HOME_FILES,

@@ -16,7 +16,7 @@ import {
 import { namespace, pod } from './manifests.ts';
 import { clusterFolder } from './run-script.ts';
 import { kernelSettings, tracesOf } from './traces.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 
 const NAME = 'hftest';
 const FOLDER = '/run/holdfast-hftest';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildImages, startCluster } from '../../e2e/kubernetes/support/cluster.ts';
 import { claim, namespace, pod } from './manifests.ts';
-import { until } from '../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 
 const WITHIN = 240_000;
 

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { initialiseDataFolder } from '../../packages/mariadb-ha/src/server/data-folder.ts';
+import { initialiseDataFolder } from '@holdfast/mariadb-ha/testing';
 
 test('a new data directory is complete after a power cut', async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), 'holdfast-power-cut-'));

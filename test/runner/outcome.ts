@@ -1,5 +1,5 @@
 /** Parses the output of Node's spec reporter, and summarises a run. */
-import type { KeptLog } from '../../packages/testing/src/kept-logs.ts';
+import type { KeptLog } from '@holdfast/testing/kept-logs';
 
 /** What node counts at the end of a run, in its order. */
 const COUNTED = ['tests', 'suites', 'pass', 'fail', 'cancelled', 'skipped', 'todo'] as const;

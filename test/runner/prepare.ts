@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
 import { fetchDrivers } from '../../e2e/machine/drivers/drivers.ts';
-import { clientTestProgram } from '../../packages/sql-proxy/test/client-test-program.ts';
+import { clientTestProgram } from '@holdfast/sql-proxy/testing/client-test-program';
 import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../../e2e/machine/example/downloads.ts';
-import { fetchPrometheus } from '../../packages/kubernetes/test/prometheus.ts';
-import { debian13, secondMariadb } from '../../packages/testing/src/second-mariadb.ts';
+import { fetchPrometheus } from '@holdfast/kubernetes/testing/prometheus';
+import { debian13, secondMariadb } from '@holdfast/testing/second-mariadb';
 import { compile } from './compiled.ts';
 import { downloadsOf, type Downloads } from './downloads.ts';
 import { textOf } from './records.ts';

@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LOGS_VARIABLE, type KeptLog } from '../../packages/testing/src/kept-logs.ts';
+import { LOGS_VARIABLE, type KeptLog } from '@holdfast/testing/kept-logs';
 import { countsIn, type Outcome } from './outcome.ts';
 
 export interface Job {

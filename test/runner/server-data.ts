@@ -1,7 +1,7 @@
 /** Creates MariaDB's system tables once per run. Every test server starts from a copy. */
 import { mkdtemp, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { initialiseDataFolder } from '../../packages/mariadb-ha/src/server/data-folder.ts';
+import { initialiseDataFolder } from '@holdfast/mariadb-ha/testing';
 
 /** @returns the folder, for HOLDFAST_TEST_DATA */
 export async function makeServerData(root: string, signal: AbortSignal): Promise<string> {

@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import { EXCLUSIVE, inStartOrder, isTestFile, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 test('a partial path selects a file, also as a shell completes it', () => {
-  const files = ['packages/spec/src/parse.test.ts', 'test/migration/lease.test.ts', 'packages/migrator/test/run.test.ts'];
+  const files = [
+    'packages/spec/src/parse.test.ts',
+    'test/migration/lease.test.ts',
+    'packages/migrator/test/run.test.ts',
+  ];
   assert.deepEqual(matching(files, ['lease']), ['test/migration/lease.test.ts']);
   assert.deepEqual(matching(files, ['./src/app/parse.test.ts', 'app/']), ['packages/spec/src/parse.test.ts']);
   assert.deepEqual(matching(files, ['nothing']), []);
@@ -14,8 +18,14 @@ test('a partial path selects a file, also as a shell completes it', () => {
 test('only the prerequisites that the files need are prepared', () => {
   assert.equal(needOf('packages/spec/src/parse.test.ts'), 'packages');
   assert.equal(needOfAll(['packages/spec/src/parse.test.ts']), 'packages');
-  assert.equal(needOfAll(['packages/spec/src/parse.test.ts', 'packages/migrator/test/run.test.ts']), 'programs');
-  assert.equal(needOfAll(['e2e/kubernetes/application.test.ts', 'packages/migrator/test/run.test.ts']), 'cluster');
+  assert.equal(
+    needOfAll(['packages/spec/src/parse.test.ts', 'packages/migrator/test/run.test.ts']),
+    'programs',
+  );
+  assert.equal(
+    needOfAll(['e2e/kubernetes/application.test.ts', 'packages/migrator/test/run.test.ts']),
+    'cluster',
+  );
 });
 
 test('soak files run only in the soak, and the files of packages are ignored', () => {

@@ -1,7 +1,7 @@
 /** What can happen to an application only on a cloud, where nodes come and go and a disk is attached to one of them. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import type { Pod } from '@holdfast/kubernetes/drills';
 import type { TestCluster } from '../support/cluster.ts';
 import type { Owner } from '../../machine/life-cycle/owner.ts';
 

@@ -3,7 +3,7 @@
  * have every event once. To repeat a single life, add the number from its name as HOLDFAST_LIFE.
  */
 import { test } from 'node:test';
-import { randomFrom } from '../../../packages/testing/src/random.ts';
+import { randomFrom } from '@holdfast/testing/random';
 import { CLUSTER_APPLICATIONS, nameOf } from '../../machine/life-cycle/applications.ts';
 import { dealEvents, live, type Life } from '../../machine/life-cycle/life.ts';
 

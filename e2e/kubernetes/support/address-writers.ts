@@ -7,12 +7,11 @@ import { Resolver } from 'node:dns/promises';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { pollUntil } from '../../../packages/base/src/poll.ts';
-import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
-import type { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
-import { WriteLog, type Write } from '../../../packages/mariadb/test/write-log.ts';
+import { pollUntil } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { LoadLoop } from '@holdfast/testing/load-loop';
+import { WriteLog, type Write } from '@holdfast/mariadb/testing/write-log';
 
 /** A client's timeout for a response, and for connecting to one of several addresses as Node does, in ms. */
 const ANSWER_TIMEOUT = 2_000;

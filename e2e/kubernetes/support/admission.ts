@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { makeCertificate } from '../../../packages/testing/src/certificates.ts';
+import type { KubeObject } from '@holdfast/kube';
+import { makeCertificate } from '@holdfast/testing/certificates';
 import type { Holdfast } from './holdfast.ts';
 
 export interface AdmissionOptions {

@@ -1,6 +1,6 @@
 /** An application with a shared volume and a per-instance one, on a cluster of its own. */
 import { FILE_SERVER, filesAt } from '../../machine/backup/file-server.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { DeployedFolder, WITHIN } from './deployed-folder.ts';
 import type { Holdfast } from './holdfast.ts';
 

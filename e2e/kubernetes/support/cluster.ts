@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { ImageArchives } from '../../../test/cluster/images.ts';
 import { cacheFolder, clusterFolder, runScript } from '../../../test/cluster/run-script.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 
 export {
   buildImages,

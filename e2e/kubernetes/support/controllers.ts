@@ -1,8 +1,8 @@
 /** Finds the leading controller, and injects faults into controllers. Their processes are visible on this machine. */
 import { readFile } from 'node:fs/promises';
-import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import type { Pod } from '@holdfast/kubernetes/drills';
+import { until } from '@holdfast/testing/until';
 import { CONTROLLER_NAMESPACE, type Holdfast } from './holdfast.ts';
 import { processesOf } from './pod-processes.ts';
 

@@ -1,7 +1,7 @@
 /** What is in the database of an App of the example, asked at its pod directly. */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { Pod } from '@holdfast/kubernetes/drills';
 import type { Community } from './community.ts';
 
 const connectTimeoutMs = 5_000;

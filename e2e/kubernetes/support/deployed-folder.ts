@@ -1,8 +1,8 @@
 /** A folder whose commands act on one namespace of the test cluster. */
 import assert from 'node:assert/strict';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder, type Result } from '../../../packages/machine/test/app-folder.ts';
+import type { Status } from '@holdfast/engine/status';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, type Result } from '@holdfast/machine/testing/app-folder';
 import type { Files } from './community.ts';
 import type { Holdfast } from './holdfast.ts';
 import { removeNamespace } from './remove-namespace.ts';

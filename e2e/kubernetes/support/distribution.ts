@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder, runScript } from '../../../test/cluster/run-script.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 
 export const USER = 'pusher';
 export const PASSWORD = 'push-5eCret';

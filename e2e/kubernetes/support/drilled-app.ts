@@ -1,10 +1,10 @@
 /** The example on a cluster, with a scenario for `capacity` and `drill`. */
 import { readFile } from 'node:fs/promises';
 import { after, before } from 'node:test';
-import { valueAt } from '../../../packages/base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import type { AppObject } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { AppObject } from '@holdfast/kubernetes/drills';
+import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
 import { Community } from './community.ts';
 import { startHoldfast, type Holdfast, type HoldfastOptions } from './holdfast.ts';
 import { shopFolder } from './shop-folder.ts';

@@ -1,9 +1,8 @@
 /** The test cluster without Holdfast: only the definition of App, and a namespace with the strictest rules for pods. */
 import assert from 'node:assert/strict';
-import { kubeconfigConnection } from '../../../packages/kube/src/config/kubeconfig.ts';
-import { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import { objectPath, typeOf, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { appCustomResourceDefinition } from '../../../packages/kubernetes/src/platform/crd/app-definition.ts';
+import { KubeClient, objectPath, typeOf, type KubeObject } from '@holdfast/kube';
+import { kubeconfigConnection } from '@holdfast/kube/config';
+import { appCustomResourceDefinition } from '@holdfast/kubernetes/testing';
 import { buildImages, startCluster } from './cluster.ts';
 
 export interface EmptyCluster extends AsyncDisposable {

@@ -5,10 +5,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename, dirname, join } from 'node:path';
-import { kubeconfigConnection } from '../../../packages/kube/src/config/kubeconfig.ts';
-import { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import type { KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import type { Manifest } from '../../../packages/kubernetes/src/platform/objects/manifest.ts';
+import { KubeClient, type KubeObject } from '@holdfast/kube';
+import { kubeconfigConnection } from '@holdfast/kube/config';
+import type { Manifest } from '@holdfast/kubernetes/testing';
 import { cacheFolder, repository } from '../../../test/cluster/run-script.ts';
 import { buildImages, startCluster, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';

@@ -1,6 +1,6 @@
 /** Members of the example who log in at little cost, and the load that they make. */
 import assert from 'node:assert/strict';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { SessionLoad, logIn, type Finding, type Session } from '../../machine/example/session-load.ts';
 import type { Community } from './community.ts';
 

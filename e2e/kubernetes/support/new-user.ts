@@ -6,7 +6,7 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { version } from '../../../packages/base/src/own-build.ts';
+import { version } from '@holdfast/base/processes';
 import { contentHash } from '../../../test/cluster/images.ts';
 import { cacheFolder, clusterFolder, repository } from '../../../test/cluster/run-script.ts';
 import { buildImages, startCluster, type ClusterOptions, type TestCluster } from './cluster.ts';

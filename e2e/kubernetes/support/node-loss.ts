@@ -3,14 +3,13 @@
  * through the routers' Service with new and with kept connections, and through Traefik.
  */
 import assert from 'node:assert/strict';
-import type { CoordinationLease } from '../../../packages/kube/src/election/lease.ts';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import { CONTROLLER_LEASE } from '../../../packages/kubernetes/src/platform/objects/names.ts';
-import { isConditionTrue, type Node, type Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
+import { CONTROLLER_LEASE, isConditionTrue, type Node, type Pod } from '@holdfast/kubernetes/drills';
 import { cachedProgram } from '../../../test/cluster/programs.ts';
 import { logIn, SessionLoad, type Finding } from '../../machine/example/session-load.ts';
-import { startDaemon } from '../../../packages/testing/src/daemon.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { startDaemon } from '@holdfast/testing/daemon';
+import { freePort } from '@holdfast/testing/free-port';
 import { Community } from './community.ts';
 import { DeployedFolder } from './deployed-folder.ts';
 import { migrationsWithMembers } from './example.ts';

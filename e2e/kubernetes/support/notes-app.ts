@@ -1,12 +1,11 @@
 /** Runs the notes service, which uses session handoff, as an App in its own namespace, with helpers for tests. */
-import { followPodLogs } from '../../../packages/kubernetes/src/client/logs/pod-logs.ts';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import { namesOf, SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
-import type { Pod, ConfigMap } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import type { ServiceStatus } from '../../../packages/engine/src/platform/status.ts';
-import { isReplicated } from '../../../packages/router/src/handoff/replicated-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../../packages/router/src/router/published-structure.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import type { ServiceStatus } from '@holdfast/engine/status';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { namesOf, SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
+import { followPodLogs, type ConfigMap } from '@holdfast/kubernetes/testing';
+import { isReplicated } from '@holdfast/router/handoff';
+import { decodeStoredText, TABLE_KEY } from '@holdfast/router/plan';
+import { until } from '@holdfast/testing/until';
 import type { Holdfast } from './holdfast.ts';
 import { isReady, TestApp } from './test-app.ts';
 

@@ -1,9 +1,8 @@
 /** Records the most pods and revisions that each service of a namespace has had at once, including pods that are stopping. */
-import type { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import { Informer } from '../../../packages/kube/src/watch/informer.ts';
-import { ANNOTATIONS, SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
-import type { Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { Informer } from '@holdfast/kube/controllers';
+import { SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
+import { ANNOTATIONS } from '@holdfast/kubernetes/testing';
 
 export interface OverlapWatch extends Disposable {
   readonly most: Readonly<Record<string, { readonly pods: number; readonly revisions: number }>>;

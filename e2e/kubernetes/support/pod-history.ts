@@ -1,8 +1,7 @@
 /** Records every change of an application's pods and Jobs, in the order in which the API server reports them. */
-import { Informer } from '../../../packages/kube/src/watch/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { conditionOf, type Job, type Pod } from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { Informer } from '@holdfast/kube/controllers';
+import { conditionOf, SERVICE_LABEL, type Job, type Pod } from '@holdfast/kubernetes/drills';
 import type { Community } from './community.ts';
 
 export type PodChange = 'created' | 'started' | 'ready' | 'leaving' | 'gone';

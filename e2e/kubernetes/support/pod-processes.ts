@@ -3,7 +3,7 @@
  * would. They are recognised by the pod's UID in their cgroup names.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import type { KubeObject } from '../../../packages/kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 
 const PAUSE = /(^|\/)pause$/;
 

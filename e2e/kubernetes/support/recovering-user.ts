@@ -7,11 +7,11 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { inBucket } from '../../../packages/backup/test/shop.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { inBucket } from '@holdfast/backup/testing/shop';
 import { repository } from '../../../test/cluster/run-script.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { until } from '@holdfast/testing/until';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { PASSWORD, startDistribution, USER } from './distribution.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded, type NewUser, type Result } from './new-user.ts';
 

@@ -1,4 +1,4 @@
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import type { TestCluster } from './cluster.ts';
 
 const GONE_WITHIN = 120_000;

@@ -1,20 +1,13 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
 import assert from 'node:assert/strict';
-import { valueAt } from '../../../packages/base/src/raw-value.ts';
-import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
-import { topologyOf, type DatabaseLease } from '../../../packages/mariadb-ha/src/cluster/lease.ts';
-import { RESOURCE_TYPES } from '../../../packages/kube/src/kube-object.ts';
-import { leaseIn } from '../../../packages/kubernetes/src/platform/database/config-map-lease.ts';
-import { PORTS, namesOf } from '../../../packages/kubernetes/src/platform/objects/names.ts';
-import {
-  conditionOf,
-  type Condition,
-  type ConfigMap,
-  type Pod,
-  type Secret,
-} from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { conditionOf, namesOf, PORTS, type Pod } from '@holdfast/kubernetes/drills';
+import { leaseIn, type Condition, type ConfigMap, type Secret } from '@holdfast/kubernetes/testing';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { topologyOf, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { until } from '@holdfast/testing/until';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { AddressWriters, clusterResolver } from './address-writers.ts';
 import type { Holdfast } from './holdfast.ts';
 import { onCluster } from './shop-folder.ts';

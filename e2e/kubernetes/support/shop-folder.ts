@@ -1,6 +1,6 @@
 /** The example as an application of its own: its migrations are files beside it, and instances leave quickly. */
 import { readFile } from 'node:fs/promises';
-import { AppFolder, type Result } from '../../../packages/machine/test/app-folder.ts';
+import { AppFolder, type Result } from '@holdfast/machine/testing/app-folder';
 import type { TestCluster } from './cluster.ts';
 import { exampleMigrations } from './community.ts';
 

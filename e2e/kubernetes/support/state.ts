@@ -1,7 +1,6 @@
 /** Captures an application's objects in a form that can be compared over time and between namespaces. */
-import { RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { OWNED_KINDS } from '../../../packages/kubernetes/src/platform/cluster-view.ts';
-import { RECORD_KEY } from '../../../packages/kubernetes/src/platform/objects/database-objects.ts';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { OWNED_KINDS, RECORD_KEY } from '@holdfast/kubernetes/testing';
 import type { Community } from './community.ts';
 
 const APP = 'holdfast.dev/app=community';

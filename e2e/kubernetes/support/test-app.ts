@@ -1,18 +1,11 @@
 /** An App in a namespace of its own, and what tests ask of it through the API server. */
-import type { App } from '../../../packages/spec/src/model.ts';
-import { appFromData } from '../../../packages/spec/src/parse.ts';
-import type { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../packages/kube/src/kube-object.ts';
-import {
-  conditionOf,
-  type AppObject,
-  type Condition,
-  type Pod,
-} from '../../../packages/kubernetes/src/platform/observe/kinds.ts';
-import { SERVICE_LABEL } from '../../../packages/kubernetes/src/platform/objects/names.ts';
-import { restartAnnotations, scaleAnnotations } from '../../../packages/kubernetes/src/platform/state/overrides.ts';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import type { Status } from '@holdfast/engine/status';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject, type ResourceType } from '@holdfast/kube';
+import { conditionOf, SERVICE_LABEL, type AppObject, type Pod } from '@holdfast/kubernetes/drills';
+import { restartAnnotations, scaleAnnotations, type Condition } from '@holdfast/kubernetes/testing';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
+import { until } from '@holdfast/testing/until';
 import type { TestCluster } from './cluster.ts';
 import type { Holdfast, TestNamespace } from './holdfast.ts';
 import { removeNamespace } from './remove-namespace.ts';

@@ -3,9 +3,9 @@
  * machine's processes and files, so two servers on one volume have working directories with the same inode.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
-import type { KubeObject } from '../../../packages/kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 import { processesOf } from './pod-processes.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 const SAMPLE_MS = 100;
 

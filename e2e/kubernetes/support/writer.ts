@@ -3,9 +3,9 @@
  * acknowledged, and whether each exists exactly once.
  */
 import { randomUUID } from 'node:crypto';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { logIn } from '../../machine/example/session-load.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 import { PASSWORD } from './members.ts';
 
 const PAUSE_MS = 50;

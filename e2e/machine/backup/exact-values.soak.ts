@@ -1,10 +1,10 @@
 /** A replay must not invent values: neither through a schema change that depends on the server, nor through other settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BackupStatus } from '../../../packages/backup/src/report.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { membersOf, readAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import type { BackupStatus } from '@holdfast/backup/status';
+import { until } from '@holdfast/testing/command';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
+import { membersOf, readAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
 import {
   assertRefused,
   createShop,
@@ -16,7 +16,7 @@ import {
   must,
   order,
   start,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const ADD_TOKEN = 'ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()';
 

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { continuousLogs } from '../../../packages/mariadb-ha/src/backup/binlog-files.ts';
-import { serverPaths } from '../../../packages/mariadb-ha/src/server/server-config.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { serverPaths } from '@holdfast/mariadb-ha/server';
+import { continuousLogs } from '@holdfast/mariadb-ha/testing';
+import { until } from '@holdfast/testing/command';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { write } from '@holdfast/machine/testing/database-sql';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   assertRefused,
   createShop,
@@ -23,7 +23,7 @@ import {
   order,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const archiveOf = (app: AppFolder): string => join(app.path, '../backups');
 

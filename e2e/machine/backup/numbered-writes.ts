@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { migratorUser } from '../../../packages/mariadb/src/accounts.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { migratorUser } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 export interface Write {
   readonly id: number;

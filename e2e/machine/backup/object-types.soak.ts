@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { write } from '@holdfast/machine/testing/database-sql';
 import { differingTables, independentDump, type Dump } from '../support/independent-dump.ts';
 import { answersOf, createEveryKind, fillEveryKind } from './object-types.ts';
 import {
@@ -17,7 +17,7 @@ import {
   must,
   restoreByHand,
   start,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const SETTINGS =
   ', settings: { innodb_ft_min_token_size: 2, ft_min_word_len: 2, innodb_ft_enable_stopword: false, innodb_default_row_format: compact }';

@@ -1,6 +1,6 @@
 /** A schema with every kind of object that a single server accepts, and the queries whose answers a restore must keep. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 
 const WIDE = Array.from({ length: 60 }, (_, index) => `c${index} VARCHAR(60)`).join(', ');
 const MEMBERS = Array.from({ length: 64 }, (_, index) => `'m${index}'`).join();

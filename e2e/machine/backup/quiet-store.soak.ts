@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { until as untilSo } from '../../../packages/testing/src/until.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { SmallDisk } from '../../../packages/mariadb-ha/test/small-disk.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { until as untilSo } from '@holdfast/testing/until';
+import { until } from '@holdfast/testing/command';
+import { SmallDisk } from '@holdfast/mariadb-ha/testing/small-disk';
+import { write } from '@holdfast/machine/testing/database-sql';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   assertRefused,
   createShop,
@@ -19,7 +19,7 @@ import {
   recover,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 test("an idle application adds entries, but not for its heartbeats or the ledger's lease", async () => {
   await using s3 = await S3Server.start();

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tryLock } from '../../../packages/machine/src/platform/state/lock.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { tryLock } from '@holdfast/machine/testing';
+import { until } from '@holdfast/testing/command';
+import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
+import { write } from '@holdfast/machine/testing/database-sql';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   assertRefused,
   createShop,
@@ -23,7 +23,7 @@ import {
   order,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const FROM = ['restore', '--from', '../backups', '--yes'];
 const WITH_KEY = ['--key', 'key.txt'];

@@ -4,12 +4,14 @@ import { readFileSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { connect } from '../../../packages/client/src/connect.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import { connect } from '@holdfast/client';
+import { isCommandRunning } from '@holdfast/machine/testing';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { write } from '@holdfast/machine/testing/database-sql';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { soak } from '@holdfast/testing/soak';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   ageKey,
   assertRefused,
@@ -26,9 +28,7 @@ import {
   restoreByHand,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
-import { isCommandRunning } from '../../../packages/machine/src/platform/backup/one-off-commands.ts';
-import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
+} from '@holdfast/backup/testing/shop';
 
 const DROP = 'migrations/V2__drop.sql';
 

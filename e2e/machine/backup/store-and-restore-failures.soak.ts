@@ -13,11 +13,11 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
+import { until } from '@holdfast/testing/command';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { write } from '@holdfast/machine/testing/database-sql';
 import { NumberedWrites } from './numbered-writes.ts';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   assertRefused,
   createShop,
@@ -34,7 +34,7 @@ import {
   recover,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const archiveOf = (app: AppFolder): string => join(app.path, '../backups');
 

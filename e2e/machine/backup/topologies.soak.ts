@@ -1,8 +1,8 @@
 /** Restores into running databases of several servers, and keeps one archive while the topology changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { membersOf, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
+import { membersOf, untilAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
 import {
   createShop,
   idsIn,
@@ -15,7 +15,7 @@ import {
   shopFile,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const IDS = 'SELECT GROUP_CONCAT(id ORDER BY id) FROM orders';
 

@@ -6,16 +6,23 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { createConnection } from 'mysql2/promise';
-import { Archive } from '../../../packages/backup/src/archive/archive.ts';
-import { entryName } from '../../../packages/backup/src/archive/format.ts';
-import type { BackupStatus } from '../../../packages/backup/src/report.ts';
-import { FolderStore } from '../../../packages/backup/src/store/folder-store.ts';
-import { EventSplitter, MAGIC } from '../../../packages/mariadb-ha/src/backup/binlog-events.ts';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { readAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { assertRefused, createShop, filesBelow, json, migratorUrl, must, order, start } from '../../../packages/backup/test/shop.ts';
+import type { BackupStatus } from '@holdfast/backup/status';
+import { Archive, entryName, FolderStore } from '@holdfast/backup/testing';
+import { connectionOptions } from '@holdfast/mariadb';
+import { EventSplitter, MAGIC } from '@holdfast/mariadb-ha/backup';
+import { until } from '@holdfast/testing/command';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { readAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import {
+  assertRefused,
+  createShop,
+  filesBelow,
+  json,
+  migratorUrl,
+  must,
+  order,
+  start,
+} from '@holdfast/backup/testing/shop';
 
 const VERIFY_MS = 240_000;
 

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { backupFiles } from '../../../packages/machine/src/platform/backup/backup-files.ts';
-import { volumeFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { quoted } from '../../../packages/testing/src/services.ts';
+import { backupFiles } from '@holdfast/machine/daemons';
+import { volumeFolder } from '@holdfast/machine/testing';
+import { until } from '@holdfast/testing/command';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { quoted } from '@holdfast/testing/services';
 import { FILE_SERVER, filesAt, undoOf } from './file-server.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
 import {
   ageKey,
   assertRefused,
@@ -24,7 +24,7 @@ import {
   ORDERS,
   start,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
+} from '@holdfast/backup/testing/shop';
 
 const FILES = { ...ORDERS, 'files.cjs': FILE_SERVER };
 const serving = (variable: string): string =>

@@ -1,8 +1,8 @@
 /** Canary releases with real processes and HAProxy. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../../packages/testing/src/until.ts';
-import { killNow } from '../../../packages/machine/test/app-folder.ts';
+import { until } from '@holdfast/testing/until';
+import { killNow } from '@holdfast/machine/testing/app-folder';
 import { badRelease, exits, goodRelease, onMachine } from './releases.ts';
 import { WITHIN } from './visitors.ts';
 

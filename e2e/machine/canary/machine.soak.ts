@@ -2,15 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chromium } from 'playwright-core';
+import { controlClient, controlSocket } from '@holdfast/machine/drills';
+import { slotsOfShare } from '@holdfast/sessions/protocol';
 import { badRelease, exits, failedSmokeTest, onMachine, type Site, canaryDrill } from './releases.ts';
 import { untilRollouts, Visitors, WITHIN } from './visitors.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { makeCertificate } from '../../../packages/testing/src/certificates.ts';
-import { killNow } from '../../../packages/machine/test/app-folder.ts';
-import { ask } from '../../../packages/router/test/load.ts';
-import { controlClient } from '../../../packages/machine/src/client/control-client.ts';
-import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { slotsOfShare } from '../../../packages/sessions/src/protocol/slot.ts';
+import { until } from '@holdfast/testing/until';
+import { makeCertificate } from '@holdfast/testing/certificates';
+import { killNow } from '@holdfast/machine/testing/app-folder';
+import { ask } from '@holdfast/router/testing/load';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
   await using site = await onMachine();

@@ -1,9 +1,9 @@
 /** The canary releases that are tested on both platforms, with a stateless service and one with handoff. */
 import assert from 'node:assert/strict';
 import { stringify } from 'yaml';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder, type Result } from '../../../packages/machine/test/app-folder.ts';
+import type { Status } from '@holdfast/engine/status';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, type Result } from '@holdfast/machine/testing/app-folder';
 import { serverCode, untilRollouts, Visitors, WITHIN } from './visitors.ts';
 
 export interface Site {

@@ -4,7 +4,7 @@
  */
 import { createServer, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { sessionsFromEnvironment } from '../../../packages/sessions/src/index.ts';
+import { sessionsFromEnvironment } from '@holdfast/sessions/testing';
 
 const { VERSION: version = '', FAILS = 'Infinity', PORT, HOST } = process.env;
 const script = `/app.${version}.js`;

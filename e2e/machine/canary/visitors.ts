@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import type { RolloutStatus } from '../../../packages/engine/src/platform/rollout-status.ts';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { slotOf } from '../../../packages/sessions/src/protocol/slot.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import type { RolloutStatus, Status } from '@holdfast/engine/status';
+import { slotOf } from '@holdfast/sessions/protocol';
+import { until } from '@holdfast/testing/until';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 /** A timeout for a busy machine, in ms. */
 export const WITHIN = 180_000;

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../../packages/testing/src/until.ts';
-import { openPage } from '../../../packages/testing/src/browser.ts';
+import { until } from '@holdfast/testing/until';
+import { openPage } from '@holdfast/testing/browser';
 import { killPrimary } from '../example/example-folder.ts';
 import { logIn } from '../example/session-load.ts';
-import { killNow } from '../../../packages/machine/test/app-folder.ts';
-import { assertAccessible, findUser, show, VIEW_NAMES } from '../../../packages/dashboard/test/browser.ts';
+import { killNow } from '@holdfast/machine/testing/app-folder';
+import { assertAccessible, findUser, show, VIEW_NAMES } from '@holdfast/dashboard/testing/browser';
 import { dashboardExample, HOLD_FILE, MARKUP, startDashboard } from './running-example.ts';
 
 const ALICE = 'alice@example.org';

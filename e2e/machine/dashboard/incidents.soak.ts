@@ -1,9 +1,9 @@
 /** Incidents in the dashboard, on a machine with replication. */
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { fixture } from '../../../packages/testing/src/programs.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { fixture } from '@holdfast/testing/programs';
 import { FILES, goThroughIncidents, shopFile } from './incidents.ts';
 
 test('incidents on a machine are handled from the dashboard', async (t) => {

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { parse, stringify } from 'yaml';
-import { inBucket } from '../../../packages/backup/test/shop.ts';
-import type { S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { openPage } from '../../../packages/testing/src/browser.ts';
-import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
-import { assertSound, findUser, show } from '../../../packages/dashboard/test/browser.ts';
+import { inBucket } from '@holdfast/backup/testing/shop';
+import type { S3Server } from '@holdfast/backup/testing/s3-server';
+import { until } from '@holdfast/testing/until';
+import { openPage } from '@holdfast/testing/browser';
+import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
+import { assertSound, findUser, show } from '@holdfast/dashboard/testing/browser';
 import { startDashboard } from './running-example.ts';
 
 const WITHIN = 120_000;

@@ -1,9 +1,9 @@
 /** The example with replication, the ledger and backups, and its dashboard. The soak and the screenshots share it. */
 import assert from 'node:assert/strict';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { exampleApp } from '../example/example-app.ts';
 import { membersSql } from '../../kubernetes/support/members.ts';
-import type { AppFolder, Running } from '../../../packages/machine/test/app-folder.ts';
+import type { AppFolder, Running } from '@holdfast/machine/testing/app-folder';
 
 export const MEMBERS = 60;
 export const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';

@@ -4,11 +4,10 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../packages/mariadb/src/group-certificate.ts';
+import { connectionOptions, GROUP_CERTIFICATE, makeGroupCertificate } from '@holdfast/mariadb';
 import { query, succeeds } from '../operations/database.ts';
-import { ReplicatedDatabase } from '../../../packages/mariadb-ha/test/replicated.ts';
-import { until } from '../../../packages/testing/src/command.ts';
+import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
+import { until } from '@holdfast/testing/command';
 import { Wiretap } from './wiretap.ts';
 
 function ask(database: ReplicatedDatabase, id: string, sql: string): Promise<unknown[]> {

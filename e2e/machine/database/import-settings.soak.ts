@@ -1,10 +1,10 @@
 /** `database import --from` and the settings of its source. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { testAccounts } from '../../../packages/mariadb-ha/test/mariadb.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { sharedServer, withDatabase } from '../../../packages/migrator/test/support.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { services } from '@holdfast/testing/services';
+import { sharedServer, withDatabase } from '@holdfast/migrator/testing/support';
 
 const source = await sharedServer(testAccounts, ['--default-time-zone=+09:30', '--sql-mode=']);
 

@@ -8,21 +8,18 @@ import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { UserError } from '../../../packages/base/src/errors.ts';
-import { connect } from '../../../packages/client/src/connect.ts';
-import { dumpDatabase } from '../../../packages/client/src/database/dump.ts';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { importDump, type ImportOptions, type ImportReport } from '../../../packages/migrator/src/import/import-dump.ts';
-import { SourceDatabase } from '../../../packages/migrator/src/import/source/source-database.ts';
-import { lockName } from '../../../packages/mariadb/src/lock-name.ts';
-import { streamRows } from '../../../packages/mariadb/src/stream-rows.ts';
-import { readMigrations } from '../../../packages/migrator/src/files/source.ts';
-import { runMigrations } from '../../../packages/migrator/src/run/run.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../../packages/mariadb-ha/test/mariadb.ts';
+import { UserError } from '@holdfast/base';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import { connect } from '@holdfast/client';
+import { dumpDatabase } from '@holdfast/client/database';
+import { connectionOptions, lockName, streamRows } from '@holdfast/mariadb';
+import { runMigrations } from '@holdfast/migrator';
+import { readMigrations } from '@holdfast/migrator/files';
+import { importDump, SourceDatabase, type ImportOptions, type ImportReport } from '@holdfast/migrator/import';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { ask, assertShop, assertShopSells, dumpFile } from './dumps/shop.ts';
-import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const FILE = `name: app
 services: { web: { run: none } }

@@ -1,9 +1,9 @@
 /** `database.initialData` on a machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 import { firstDeploymentImportsOnce, INITIAL_DATA, SCRIPTS } from './initial-data.ts';
 
 const file = (database: string, more = 'migrations: {}'): string => `name: shop

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execFileSync } from 'node:child_process';
-import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
+import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
 
 export const INITIAL_DATA = 'initialData: [db/1.sql, db/2.sql.xz]';
 

@@ -7,12 +7,18 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { adminUrls, membersOf, serverPids, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { inSoak } from '../../../packages/testing/src/soak.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import {
+  adminUrls,
+  membersOf,
+  serverPids,
+  untilRedundant,
+  write,
+} from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
+import { inSoak } from '@holdfast/testing/soak';
 import { query } from '../operations/database.ts';
-import { until } from '../../../packages/testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { killPrimary } from './kill-primary.ts';
 import { allDrivers, MYSQL2, RunningDriver, WORK_TABLE, WORKERS } from './drivers.ts';
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { query } from '../operations/database.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { adminUrls } from '../../../packages/machine/test/database-sql.ts';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { adminUrls } from '@holdfast/machine/testing/database-sql';
 
 export async function killPrimary(app: AppFolder): Promise<void> {
   const [url = ''] = await adminUrls(app);

@@ -3,11 +3,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Entry } from '../../../packages/ledger/src/entry.ts';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import type { Status } from '@holdfast/engine/status';
+import type { Entry } from '@holdfast/ledger/client';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { exampleApp } from './example-app.ts';
 import { logIn } from './session-load.ts';
 

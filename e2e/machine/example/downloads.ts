@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { shortDigest } from '../../../packages/base/src/digest.ts';
-import { cached } from '../../../packages/testing/src/second-mariadb.ts';
+import { shortDigest } from '@holdfast/base';
+import { cached } from '@holdfast/testing/second-mariadb';
 
 const run = promisify(execFile);
 

@@ -2,7 +2,7 @@
 import { cp, readFile, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
 const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));

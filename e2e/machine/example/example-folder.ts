@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { repository } from '../../../test/cluster/run-script.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder, killNow, type AppFolderOptions } from '../../../packages/machine/test/app-folder.ts';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, killNow, type AppFolderOptions } from '@holdfast/machine/testing/app-folder';
 
 export async function exampleFolder(name: string, options: AppFolderOptions = {}): Promise<AppFolder> {
   const folder = join(repository, 'examples', name);

@@ -6,8 +6,8 @@ import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { until } from '../../../packages/testing/src/until.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
+import { until } from '@holdfast/testing/until';
+import { freePort } from '@holdfast/testing/free-port';
 import { cachedProgram } from '../../../test/cluster/programs.ts';
 import { exampleFolder, killPrimary } from './example-folder.ts';
 

@@ -1,7 +1,7 @@
 /** The example's page on a phone, without a connection, and with one member after another. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openPage } from '../../../packages/testing/src/browser.ts';
+import { openPage } from '@holdfast/testing/browser';
 import { exampleApp } from './example-app.ts';
 
 test("the example's page", async (t) => {

@@ -5,7 +5,7 @@
 import { Pool } from 'undici';
 import type { Transfer } from '../../../examples/community/community/transfers.ts';
 import type { Session } from './session-load.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 /** A response that takes longer than this counts as failed, in ms. */
 const ANSWER_TIMEOUT = 15_000;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { appendFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { sleep } from '../../../packages/base/src/sleep.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { sleep } from '@holdfast/base';
+import { until } from '@holdfast/testing/until';
 import { queuePackages } from './downloads.ts';
 import { exampleFolder, killPrimary } from './example-folder.ts';
 

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { eventually, haproxyBinary, HOST } from '../../../packages/router/test/haproxy.ts';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually, haproxyBinary, HOST } from '@holdfast/router/testing/haproxy';
 
 export interface RoundRobin extends AsyncDisposable {
   readonly url: string;

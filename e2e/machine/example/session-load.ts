@@ -4,7 +4,7 @@
  * was lost, recreated or duplicated shows at once.
  */
 import { Pool } from 'undici';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 export interface Session {
   readonly email: string;

@@ -4,12 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { controlClient } from '../../../packages/machine/src/client/control-client.ts';
-import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import type { InstanceStatus, Status } from '../../../packages/engine/src/platform/status.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import type { InstanceStatus, Status } from '@holdfast/engine/status';
+import { controlClient, controlSocket } from '@holdfast/machine/drills';
+import { until } from '@holdfast/testing/until';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { exampleApp } from './example-app.ts';
 import { roundRobin } from './round-robin.ts';
 import { logIn, SessionLoad, type Finding } from './session-load.ts';

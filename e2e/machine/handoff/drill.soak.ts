@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { wasTurnedAway } from './note-load.ts';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad, type Scene } from './notes-app.ts';
 

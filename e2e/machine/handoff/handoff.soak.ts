@@ -5,10 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Explanation } from '../../../packages/router/src/explain.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { inSoak, soak } from '../../../packages/testing/src/soak.ts';
+import type { Explanation } from '@holdfast/router/tables';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { inSoak, soak } from '@holdfast/testing/soak';
 import { hasWaitedInVain, wasTurnedAway, type Failure } from './note-load.ts';
 import {
   assertNothingLost,

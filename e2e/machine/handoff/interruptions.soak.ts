@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import type { Status } from '@holdfast/engine/status';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad } from './notes-app.ts';
 
 const CUTS = Number(process.env['HOLDFAST_CUTS'] ?? 2);

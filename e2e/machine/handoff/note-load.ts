@@ -3,9 +3,9 @@
  * acknowledged number is missing.
  */
 import { Agent } from 'node:http';
-import { WAIT_MS } from '../../../packages/sessions/src/timing.ts';
-import { askAs } from '../../../packages/router/test/load.ts';
-import { LoadLoop } from '../../../packages/testing/src/load-loop.ts';
+import { WAIT_MS } from '@holdfast/sessions/testing';
+import { askAs } from '@holdfast/router/testing/load';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 /** A rejected user retries after this many ms. */
 const RETRY_MS = 200;

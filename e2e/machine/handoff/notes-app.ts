@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { runTwice } from '../../../packages/sessions/test/support/load.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { Looks } from '../../../packages/testing/src/looks.ts';
-import { fixture } from '../../../packages/testing/src/programs.ts';
+import type { Status } from '@holdfast/engine/status';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { runTwice } from '@holdfast/sessions/testing/support/load';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { Looks } from '@holdfast/testing/looks';
+import { fixture } from '@holdfast/testing/programs';
 import { NoteLoad } from './note-load.ts';
 
 /** This is longer than any think time plus the longest outage. */

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { killNow } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { killNow } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { assertNothingLost, everybodyServed, isWhole, underLoad } from './notes-app.ts';
 
 const USERS = 100;

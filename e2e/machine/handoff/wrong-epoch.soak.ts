@@ -1,7 +1,7 @@
 /** An instance that lies about its epoch, under load. Its slots must go to others, and nothing may be lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad } from './notes-app.ts';
 
 const USERS = 100;

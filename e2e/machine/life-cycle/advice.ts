@@ -1,6 +1,6 @@
 /** Does what the output of a command recommends, as a user would who knows nothing else. */
 import assert from 'node:assert/strict';
-import type { Result } from '../../../packages/machine/test/app-folder.ts';
+import type { Result } from '@holdfast/machine/testing/app-folder';
 
 /** These only show something, or are reminders that come with any output. */
 const CHANGES_NOTHING = /^holdfast (logs|dashboard|doctor|status|backup key|\w+ (status|list))\b/;

@@ -1,6 +1,6 @@
 /** The features that an application may combine, and the `holdfast.yaml` that they give. */
 import { crc32 } from 'node:zlib';
-import type { Random } from '../../../packages/testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 
 export const FEATURES = {
   topology: ['single', 'replication', 'galera'],

@@ -8,7 +8,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { sessionsFromEnvironment } from '../../../packages/sessions/src/index.ts';
+import { sessionsFromEnvironment } from '@holdfast/sessions/testing';
 
 const { DATABASE_URL = '', HOLDFAST_VOLUME_RECEIPTS: receipts, VERSION, TOKEN, MAIL, SCHEMA } = process.env;
 

@@ -1,7 +1,7 @@
 /** What can happen in an application's life. Each event changes the model as the manual promises. */
 import assert from 'node:assert/strict';
-import { until } from '../../../packages/testing/src/until.ts';
-import type { Random } from '../../../packages/testing/src/random.ts';
+import { until } from '@holdfast/testing/until';
+import type { Random } from '@holdfast/testing/random';
 import {
   backupLocation,
   FEATURES,

@@ -1,7 +1,7 @@
 /** The negative control of the life-cycle test: a life must fail if an event does harm that the model does not expect. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { program } from '../../../packages/testing/src/programs.ts';
+import { program } from '@holdfast/testing/programs';
 import { APPLICATIONS } from './applications.ts';
 import { live } from './life.ts';
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { appFromData } from '../../../packages/spec/src/parse.ts';
-import { appJsonSchema } from '../../../packages/spec/src/schema/json-schema.ts';
-import { valueAt } from '../../../packages/base/src/raw-value.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
-import { randomFrom } from '../../../packages/testing/src/random.ts';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
+import { appJsonSchema } from '@holdfast/spec/schema';
+import { program } from '@holdfast/testing/programs';
+import { randomFrom } from '@holdfast/testing/random';
 import { adviceIn, followAdvice } from './advice.ts';
 import { APPLICATIONS, CLUSTER_APPLICATIONS, FEATURES, fileOf, type Application } from './applications.ts';
 import { canHappen, EVENTS } from './events.ts';

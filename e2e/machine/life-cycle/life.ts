@@ -1,7 +1,7 @@
 /** Lives one life: after each event, the application must be healthy and hold what the model says. */
 import assert from 'node:assert/strict';
-import { randomFrom, type Random } from '../../../packages/testing/src/random.ts';
-import { checkOut, PREVIOUS } from '../../../packages/testing/src/released.ts';
+import { randomFrom, type Random } from '@holdfast/testing/random';
+import { checkOut, PREVIOUS } from '@holdfast/testing/released';
 import type { Application } from './applications.ts';
 import { CLOUD_EVENTS, type CloudEventName } from '../../kubernetes/life-cycle/cloud-events.ts';
 import { canHappen, EVENTS, type EventName } from './events.ts';

@@ -8,7 +8,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { installPackage } from '../../kubernetes/support/new-user.ts';
-import { randomFrom } from '../../../packages/testing/src/random.ts';
+import { randomFrom } from '@holdfast/testing/random';
 import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
 import { dealEvents, live } from './life.ts';
 

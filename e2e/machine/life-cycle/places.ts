@@ -1,17 +1,17 @@
 /** Where an application lives: how its owner releases it there, and how the world around it fails. */
 import { cp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { googleMock } from '../../../packages/backup/test/stores/google-mock.ts';
+import { S3Server } from '@holdfast/backup/testing/s3-server';
+import { googleMock } from '@holdfast/backup/testing/stores/google-mock';
 import type { TestCluster } from '../../kubernetes/support/cluster.ts';
 import { startDistribution } from '../../kubernetes/support/distribution.ts';
 import { loadReleasedImages } from '../../kubernetes/support/more-tags.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded } from '../../kubernetes/support/new-user.ts';
 import { removeNamespace } from '../../kubernetes/support/remove-namespace.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { serverPids } from '../../../packages/machine/test/database-sql.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { PREVIOUS, type CheckedOut } from '../../../packages/testing/src/released.ts';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { serverPids } from '@holdfast/machine/testing/database-sql';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { PREVIOUS, type CheckedOut } from '@holdfast/testing/released';
 import type { Application, Surroundings } from './applications.ts';
 
 export interface Place extends Surroundings {

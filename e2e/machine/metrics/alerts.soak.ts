@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { repository } from '../../../test/cluster/run-script.ts';
-import { alerts, promtool, RULES_FILE } from '../../../packages/kubernetes/test/prometheus.ts';
+import { alerts, promtool, RULES_FILE } from '@holdfast/kubernetes/testing/prometheus';
 
 type Series = Readonly<Record<string, string>>;
 

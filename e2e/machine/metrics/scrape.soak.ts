@@ -5,13 +5,19 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { repository } from '../../../test/cluster/run-script.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 import { exampleApp } from '../example/example-app.ts';
 import { killPrimary } from '../example/example-folder.ts';
-import { Shop } from '../../../packages/kubernetes/test/router/shop.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { alerts, dashboardQueries, prometheusProgram, promtool, RULES_FILE } from '../../../packages/kubernetes/test/prometheus.ts';
+import { Shop } from '@holdfast/kubernetes/testing/router/shop';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { freePort } from '@holdfast/testing/free-port';
+import {
+  alerts,
+  dashboardQueries,
+  prometheusProgram,
+  promtool,
+  RULES_FILE,
+} from '@holdfast/kubernetes/testing/prometheus';
 
 interface ScrapeJob {
   readonly authorization: { readonly credentials_file: string };

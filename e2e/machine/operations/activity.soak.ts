@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { until } from '../../../packages/testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import {
   blockerIsShownAndEnded,
   droppedIndexIsTraced,
@@ -10,10 +10,10 @@ import {
   slowCanaryNamesItsStatement,
   type Shop,
 } from '../support/activity.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 import { urlOf } from './database.ts';
 
 const PROCESS = { run: services.querying, command: services.querying };

@@ -1,7 +1,7 @@
 /** The database of an application on this machine, as a client reaches it. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 /** The address stays the same whichever server is the primary. */
 export async function urlOf(app: AppFolder, login = 'migrator', ...options: string[]): Promise<string> {

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { membersOf, readAll, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { membersOf, readAll, untilAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
 import { clientOutput, tunnel } from '../support/declared-accounts.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 
 const ANALYST = 'analyst: { access: read, timeLimit: 1s }, ';
 

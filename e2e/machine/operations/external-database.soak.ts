@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import type { RowDataPacket } from 'mysql2';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { startMariadb, type TestServer } from '../../../packages/mariadb-ha/test/mariadb.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
+import { services } from '@holdfast/testing/services';
 
 const file = `name: app
 services:

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { testAccounts } from '../../../packages/mariadb-ha/test/mariadb.ts';
-import { startReplicated, type ReplicatedServers } from '../../../packages/mariadb-ha/test/replicated-mariadb.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { startReplicated, type ReplicatedServers } from '@holdfast/mariadb-ha/testing/replicated-mariadb';
+import { services } from '@holdfast/testing/services';
 
 const file = `name: app
 services: { pages: { run: "${services.counter}" } }

@@ -4,10 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { callAll, connectToDatabase } from '../../../packages/machine/test/running-app.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { callAll, connectToDatabase } from '@holdfast/machine/testing/running-app';
 
 const file = `name: app
 services:

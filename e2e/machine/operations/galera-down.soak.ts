@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { withTemporaryServer } from '../../../packages/mariadb/src/server/temporary-server.ts';
-import { memberFolder } from '../../../packages/machine/src/platform/database/member-processes.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { membersOf, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { memberFolder } from '@holdfast/machine/drills';
+import { withTemporaryServer } from '@holdfast/mariadb/server';
+import { until } from '@holdfast/testing/command';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { membersOf, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 import { urlOf } from './database.ts';
 
 /** Reads a copy, so that the next start finds the data as `down` has left it. */

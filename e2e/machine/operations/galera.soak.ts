@@ -8,13 +8,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
-import { isAlive, type ProcessIdentity } from '../../../packages/base/src/process-identity.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../packages/mariadb/src/group-certificate.ts';
-import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { assertOrderAndTime } from '../../../packages/mariadb-ha/test/order-and-time.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
+import { identityFile } from '@holdfast/machine/testing';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '@holdfast/mariadb';
+import { assertOrderAndTime } from '@holdfast/mariadb-ha/testing/order-and-time';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { primaryOf, query, succeeds, urlOf } from './database.ts';
 
 const file = (topology: string): string => `name: shop

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
-import { until } from '../../../packages/testing/src/until.ts';
-import { WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
+import { until } from '@holdfast/testing/until';
+import { WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 import {
   freezeAndKill,
   requireReplacedWhenFrozen,

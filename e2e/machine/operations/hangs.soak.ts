@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SILENCE_LIMITS } from '../../../packages/base/src/liveness/silence.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
+import { SILENCE_LIMITS } from '@holdfast/base/testing';
+import { until } from '@holdfast/testing/until';
+import { services } from '@holdfast/testing/services';
+import { WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 import {
   freezeAndKill,
   MACHINE_PROCESSES,

@@ -1,14 +1,13 @@
 /** Freezes and kills Holdfast's own processes on a machine, and checks that each is noticed and replaced. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { identify, isAlive } from '../../../packages/base/src/process-identity.ts';
-import { PROCESSES, type ProcessOn } from '../../../packages/engine/src/platform/components.ts';
-import { processNameOf } from '../../../packages/machine/src/platform/processes/process-probes.ts';
-import { readRecords } from '../../../packages/machine/src/platform/processes/process-record.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import type { WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
+import { identify, isAlive } from '@holdfast/base/processes';
+import { PROCESSES, type ProcessOn } from '@holdfast/engine/status';
+import { processNameOf, readRecords } from '@holdfast/machine/testing';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import type { WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 import { query, succeeds, urlOf } from './database.ts';
 
 export type MachineProcess = ProcessOn<'machine'>;

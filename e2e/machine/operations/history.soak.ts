@@ -1,13 +1,13 @@
 /** The controller on a machine records the history before anybody asks for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect } from '../../../packages/client/src/connect.ts';
-import type { TimelineEvent } from '../../../packages/engine/src/platform/history.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { callAll } from '../../../packages/machine/test/running-app.ts';
-import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import { connect } from '@holdfast/client';
+import type { TimelineEvent } from '@holdfast/engine/status';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { callAll } from '@holdfast/machine/testing/running-app';
 
 const FILE = `name: shop
 services:

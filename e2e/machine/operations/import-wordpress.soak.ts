@@ -4,7 +4,7 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ask, dumpFile } from '../database/dumps/shop.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const ROOT = 'wordpress';
 const FILE = `name: blog

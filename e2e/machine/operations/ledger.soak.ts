@@ -6,14 +6,14 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { syncTablePrivileges } from '../../../packages/mariadb/src/sync-table-privileges.ts';
-import { parseCheckpoint } from '../../../packages/ledger/src/checkpoint.ts';
-import type { Entry, Receipt } from '../../../packages/ledger/src/entry.ts';
-import { ledgerTables } from '../../../packages/mariadb/src/ledger-tables.ts';
-import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { parseCheckpoint } from '@holdfast/ledger/checkpoints';
+import type { Entry, Receipt } from '@holdfast/ledger/client';
+import { syncTablePrivileges } from '@holdfast/mariadb';
+import { ledgerTables } from '@holdfast/mariadb/tables';
+import { AppFolder, killNow, VERB_TIMEOUT_MS } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { program } from '@holdfast/testing/programs';
+import { services } from '@holdfast/testing/services';
 
 const YAML = `
 name: app

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { Agent, get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 import { ENDLESS_SERVICE, maintenanceEndsRequests, maintenanceHoldsEvents } from './quiet-maintenance.ts';
-import { until } from '../../../packages/testing/src/until.ts';
+import { until } from '@holdfast/testing/until';
 
 /** It has what HAProxy would expand, and the most bytes that a page may have. */
 const PAGE = `<p title="$HOME \${A} %[src] \\x41 # 'ü'">\r\n\tzurück</p>\n`.padEnd(32_000, '€');

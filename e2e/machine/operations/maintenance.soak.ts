@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
-import { quoted, services } from '../../../packages/testing/src/services.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { start } from '../../../packages/backup/test/shop.ts';
+import { until } from '@holdfast/testing/until';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { program } from '@holdfast/testing/programs';
+import { quoted, services } from '@holdfast/testing/services';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import { start } from '@holdfast/backup/testing/shop';
 import { createSite } from '../site/sites.ts';
 import { maintenanceHoldsEvents } from './quiet-maintenance.ts';
 

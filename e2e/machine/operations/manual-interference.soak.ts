@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { controlSocket } from '@holdfast/machine/drills';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { program } from '@holdfast/testing/programs';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 
 const file = `name: app
 services:

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { dataVersion, lastUsedVersion } from '../../../packages/mariadb/src/server/server-version.ts';
-import { memberFolder } from '../../../packages/machine/src/platform/database/member-processes.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
+import { memberFolder } from '@holdfast/machine/drills';
+import { connectionOptions } from '@holdfast/mariadb';
+import { dataVersion, lastUsedVersion } from '@holdfast/mariadb/server';
+import { until } from '@holdfast/testing/command';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
 import {
   adminUrls,
   membersOf,
@@ -19,9 +19,9 @@ import {
   untilAll,
   untilRedundant,
   write,
-} from '../../../packages/machine/test/database-sql.ts';
-import { InstalledMariadb } from '../../../packages/testing/src/installed-mariadb.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+} from '@holdfast/machine/testing/database-sql';
+import { InstalledMariadb } from '@holdfast/testing/installed-mariadb';
+import { services } from '@holdfast/testing/services';
 
 const SERIES = "SELECT SUBSTRING_INDEX(VERSION(), '.', 2)";
 const PARENT = 'CREATE TABLE parent (name VARCHAR(20) PRIMARY KEY) DEFAULT CHARSET=utf8mb4';

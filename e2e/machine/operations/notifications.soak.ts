@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { URL_SECRET, WebhookReceiver } from '../../../packages/engine/test/webhook-receiver.ts';
+import { identityFile } from '@holdfast/machine/testing';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import { until } from '@holdfast/testing/until';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { URL_SECRET, WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 400_000;

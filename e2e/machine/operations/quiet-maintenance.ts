@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { until } from '../../../packages/testing/src/until.ts';
-import type { Result } from '../../../packages/machine/test/app-folder.ts';
+import { until } from '@holdfast/testing/until';
+import type { Result } from '@holdfast/machine/testing/app-folder';
 
 /** A timeout for a busy machine, in ms. */
 const WITHIN = 120_000;

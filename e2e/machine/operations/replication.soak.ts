@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { identityFile } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { assertOrderAndTime } from '../../../packages/mariadb-ha/test/order-and-time.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { identityFile } from '@holdfast/machine/testing';
+import { assertOrderAndTime } from '@holdfast/mariadb-ha/testing/order-and-time';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { isSafe, primaryOf, query, succeeds, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
+import { leaseFolder } from '@holdfast/machine/testing';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
 import { AddressWriters, NUMERIC_HOSTS } from '../../kubernetes/support/address-writers.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { isSafe, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

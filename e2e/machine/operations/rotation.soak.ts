@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs';
 import { readFile, readdir, readlink, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { inSoak } from '../../../packages/testing/src/soak.ts';
-import { think } from '../../../packages/testing/src/think.ts';
-import { askAs } from '../../../packages/router/test/load.ts';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { inSoak } from '@holdfast/testing/soak';
+import { think } from '@holdfast/testing/think';
+import { askAs } from '@holdfast/router/testing/load';
 import { isSafe, query, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readRecords, ROUTER } from '../../../packages/machine/src/platform/processes/process-record.ts';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { HaproxyRouter } from '../../../packages/router/src/router/runtime/haproxy-router.ts';
-import { RuntimeSocket } from '../../../packages/base/src/haproxy/runtime-socket.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { makeCertificate, shownCertificate, type TestCertificate } from '../../../packages/testing/src/certificates.ts';
-import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
-import { Http2Load } from '../../../packages/testing/src/http2-load.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { ask, askAs } from '../../../packages/router/test/load.ts';
-import type { Counted } from '../../../packages/machine/test/running-app.ts';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import type { Status } from '@holdfast/engine/status';
+import { readRecords, ROUTER } from '@holdfast/machine/testing';
+import { HaproxyRouter } from '@holdfast/router/runtime';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { makeCertificate, shownCertificate, type TestCertificate } from '@holdfast/testing/certificates';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
+import { Http2Load } from '@holdfast/testing/http2-load';
+import { services } from '@holdfast/testing/services';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { ask, askAs } from '@holdfast/router/testing/load';
+import type { Counted } from '@holdfast/machine/testing/running-app';
 
 const counter = `name: app
 services:

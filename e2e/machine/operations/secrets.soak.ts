@@ -4,8 +4,8 @@ import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
 
 const file = `name: app
 services:

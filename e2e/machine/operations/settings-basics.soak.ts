@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
-import { givenSettingsFile } from '../../../packages/mariadb/src/settings/live-settings.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { readAll, serverPids, untilAll, write } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { givenSettingsFile } from '@holdfast/mariadb/settings';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { readAll, serverPids, untilAll, write } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 
 const file = (settings: string): string => `name: shop
 services:

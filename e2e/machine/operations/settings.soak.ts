@@ -3,11 +3,18 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { memberFolder } from '../../../packages/machine/src/platform/database/member-processes.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { membersOf, readAll, serverPids, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { memberFolder } from '@holdfast/machine/drills';
+import { until } from '@holdfast/testing/command';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import {
+  membersOf,
+  readAll,
+  serverPids,
+  untilAll,
+  untilRedundant,
+  write,
+} from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
 
 /** Holdfast's own statements, the migrations and the ledger must work with these too. */
 const DEMANDING =

@@ -1,9 +1,9 @@
 /** Tests shutdown: signals to `up` in the foreground, services that resist, and process trees. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder, type Running } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { quoted, services } from '../../../packages/testing/src/services.ts';
+import { AppFolder, type Running } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { quoted, services } from '@holdfast/testing/services';
 
 const file = `name: app
 services:

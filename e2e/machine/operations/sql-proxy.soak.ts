@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { until } from '@holdfast/testing/command';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 import { query, succeeds, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

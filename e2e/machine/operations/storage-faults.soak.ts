@@ -5,10 +5,10 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readStampFile, storedData } from '../../../packages/mariadb-ha/src/server/data-stamp.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
+import { readStampFile, storedData } from '@holdfast/mariadb-ha/server';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { query, urlOf } from './database.ts';
 import { accept, addEntry, appWith, assertRefused, ready, restore, snapshot } from './storage.ts';
 

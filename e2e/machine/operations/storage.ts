@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RowDataPacket } from 'mysql2/promise';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { connectToDatabase } from '../../../packages/machine/test/running-app.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { connectToDatabase } from '@holdfast/machine/testing/running-app';
 
 export function appWith(topology: string): Promise<AppFolder> {
   const file = `name: app

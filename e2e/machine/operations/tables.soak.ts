@@ -1,9 +1,9 @@
 /** `up` refuses a topology that the tables rule out, and nothing restarts for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 
 const FILE = `name: shop
 services:

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { test } from 'node:test';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { ask } from '../../../packages/router/test/load.ts';
-import { callAll } from '../../../packages/machine/test/running-app.ts';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { ask } from '@holdfast/router/testing/load';
+import { callAll } from '@holdfast/machine/testing/running-app';
 
 const file = (port: number): string => `name: app
 services:

@@ -3,13 +3,12 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { probeDatabase } from '../../../packages/mariadb/src/probe.ts';
-import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { leaseFolder } from '@holdfast/machine/testing';
+import { connectionOptions, probeDatabase } from '@holdfast/mariadb';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { isSafe, primaryOf, query, urlOf } from './database.ts';
 
 const file = (database: string): string => `name: shop

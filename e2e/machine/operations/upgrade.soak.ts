@@ -3,15 +3,14 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { controllerBuild } from '../../../packages/machine/src/client/control-client.ts';
-import { environmentOf } from '../../../packages/machine/src/platform/state/lock-holder.ts';
-import { controlSocket } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { checkOut, copyOfProgram, PREVIOUS } from '../../../packages/testing/src/released.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { callAll, connectToDatabase } from '../../../packages/machine/test/running-app.ts';
+import { controlSocket } from '@holdfast/machine/drills';
+import { controllerBuild, environmentOf } from '@holdfast/machine/testing';
+import { AppFolder, killNow, VERB_TIMEOUT_MS } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { checkOut, copyOfProgram, PREVIOUS } from '@holdfast/testing/released';
+import { services } from '@holdfast/testing/services';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { callAll, connectToDatabase } from '@holdfast/machine/testing/running-app';
 
 const file = `name: app
 services:

@@ -4,10 +4,10 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { newerMariadb } from '../../../packages/testing/src/second-mariadb.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { newerMariadb } from '@holdfast/testing/second-mariadb';
+import { services } from '@holdfast/testing/services';
 import { urlOf } from './database.ts';
 
 test("MariaDB 11.8's client connects with its defaults through the SQL proxy, and not without it", async () => {

@@ -5,14 +5,14 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { makeCertificate, shownCertificate } from '../../../packages/testing/src/certificates.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
-import { Http2Load } from '../../../packages/testing/src/http2-load.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { makeCertificate, shownCertificate } from '@holdfast/testing/certificates';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
+import { Http2Load } from '@holdfast/testing/http2-load';
 import { startPebble, type Pebble } from '../support/pebble.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { ask } from '../../../packages/router/test/load.ts';
+import { services } from '@holdfast/testing/services';
+import { ask } from '@holdfast/router/testing/load';
 
 function blog(pebble: Pebble, port: number): Promise<AppFolder> {
   const yaml = `name: app

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { isRouteMapFile } from '../../../packages/router/src/router/config/route-map.ts';
-import { callAll } from '../../../packages/machine/test/running-app.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { isRouteMapFile } from '@holdfast/router/testing';
+import { callAll } from '@holdfast/machine/testing/running-app';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
 
 const USERS = Array.from({ length: 12 }, (_, index) => `user-${index}`);
 

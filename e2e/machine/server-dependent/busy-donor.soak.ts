@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createShop, must, order, start } from '../../../packages/backup/test/shop.ts';
-import { membersOf, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { createShop, must, order, start } from '@holdfast/backup/testing/shop';
+import { membersOf, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
 
 const BACKUPS = 6;
 /** The first one fails on every server. */

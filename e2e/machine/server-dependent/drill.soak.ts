@@ -1,10 +1,10 @@
 /** `drill divergence` on a machine: it finds the changed row, and leaves nothing behind however it ends. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createShop, json, must, order, start } from '../../../packages/backup/test/shop.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { readAll, untilAll, untilRedundant } from '../../../packages/machine/test/database-sql.ts';
-import { until } from '../../../packages/testing/src/command.ts';
+import { createShop, json, must, order, start } from '@holdfast/backup/testing/shop';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { readAll, untilAll, untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { until } from '@holdfast/testing/command';
 
 const SCHEMAS = "SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'holdfast_drill'";
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { whyServerDependent } from '../../../packages/mariadb/src/compare/server-dependent.ts';
+import { whyServerDependent } from '@holdfast/mariadb/compare';
 import { CHANGES } from './changes.ts';
 import { onGalera, onReplication, type Outcomes } from './experiment.ts';
 

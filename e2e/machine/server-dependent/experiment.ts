@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { startGalera } from '../../../packages/migrator/test/galera.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { startGalera } from '@holdfast/migrator/testing/galera';
 import { differingTables, independentDump, type Dump } from '../support/independent-dump.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../../packages/mariadb-ha/test/mariadb.ts';
-import { startReplicated } from '../../../packages/mariadb-ha/test/replicated-mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
+import { startReplicated } from '@holdfast/mariadb-ha/testing/replicated-mariadb';
 import { CHANGES, ROWS, TABLE, type Change } from './changes.ts';
 
 /** The outcome of each of the changes, in their order. */

@@ -1,7 +1,7 @@
 /** Repeats the experiment on the other supported series. */
 import { test } from 'node:test';
-import { InstalledMariadb } from '../../../packages/testing/src/installed-mariadb.ts';
-import { passWith } from '../../../packages/testing/src/other-programs.ts';
+import { InstalledMariadb } from '@holdfast/testing/installed-mariadb';
+import { passWith } from '@holdfast/testing/other-programs';
 
 for (const series of ['11.4', '11.8'] as const) {
   test(`the classifier knows every change that differs on MariaDB ${series}`, async (t) => {

@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { pollUntil } from '../../../packages/base/src/poll.ts';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
-import { createShop, mark, must, start } from '../../../packages/backup/test/shop.ts';
-import { countOf } from '../../../packages/migrator/test/counts.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { adminUrls, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
+import { pollUntil } from '@holdfast/base';
+import { connectionOptions } from '@holdfast/mariadb';
+import { createShop, mark, must, start } from '@holdfast/backup/testing/shop';
+import { countOf } from '@holdfast/migrator/testing/counts';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { adminUrls, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
 import { differingTables, independentDump, type Dump } from '../support/independent-dump.ts';
-import { randomFrom } from '../../../packages/testing/src/random.ts';
+import { randomFrom } from '@holdfast/testing/random';
 import { RandomStatements, type Step } from './random-statements.ts';
 
 const SEED = countOf('SEED', 1);

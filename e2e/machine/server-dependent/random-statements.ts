@@ -1,5 +1,5 @@
 /** Makes up schema changes and writes, with every column type and with values that depend on the server. */
-import type { Random } from '../../../packages/testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 
 /** Each type with an expression that gives it a new value at each call. */
 const TYPES: Readonly<Record<string, string>> = {

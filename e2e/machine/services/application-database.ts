@@ -1,9 +1,8 @@
 /** Queries the database of an application that runs on this machine. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { migratorUser } from '../../../packages/mariadb/src/accounts.ts';
-import { connectionOptions, connectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
-import { generatedSecret } from '../../../packages/machine/src/platform/state/secret-store.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { generatedSecret } from '@holdfast/machine/testing';
+import { connectionOptions, connectionUrl, migratorUser } from '@holdfast/mariadb';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 /** What the query finds, as the migrator may see it. */
 export async function query(app: AppFolder, sql: string): Promise<RowDataPacket[]> {

@@ -8,21 +8,24 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
-import { loadApp } from '../../../packages/spec/src/load.ts';
-import { describeLimit } from '../../../packages/drills/src/capacity/limit/limit.ts';
-import { nameLimit } from '../../../packages/drills/src/capacity/limit/name-limit.ts';
-import { parseScenario } from '../../../packages/drills/src/load/scenario/parse-scenario.ts';
-import { testedApplication, type TestedApplication } from '../../../packages/drills/src/load/machine/tested-application.ts';
-import { withLoad } from '../../../packages/drills/src/capacity/machine/measure.ts';
-import { loadPodCalls } from '../../../packages/drills/src/load/daemon/calls.ts';
-import type { Target } from '../../../packages/client/src/app-client.ts';
-import { connectMachine } from '../../../packages/machine/src/client/machine-client.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { slowDisk } from '../../../packages/testing/src/slow-disk.ts';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import type { Target } from '@holdfast/client';
+import {
+  describeLimit,
+  loadPodCalls,
+  nameLimit,
+  parseScenario,
+  testedApplication,
+  withLoad,
+  type TestedApplication,
+} from '@holdfast/drills/testing';
+import { connectMachine } from '@holdfast/machine/drills';
+import { loadApp } from '@holdfast/spec/parse';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { slowDisk } from '@holdfast/testing/slow-disk';
 import { query } from './application-database.ts';
-import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 const APP = `name: shop
 testing: true

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { askAs } from '../../../packages/router/test/load.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { pidChanges, serviceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { askAs } from '@holdfast/router/testing/load';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { pidChanges, serviceOf, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const APP = `name: app
 services:

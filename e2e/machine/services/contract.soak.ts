@@ -7,12 +7,12 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { askAs } from '../../../packages/router/test/load.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { askAs } from '@holdfast/router/testing/load';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { query } from './application-database.ts';
-import { pidChanges, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { pidChanges, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const SHOP = `name: shop
 services:

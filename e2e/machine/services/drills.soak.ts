@@ -5,12 +5,12 @@ import { mkdtempDisposable, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Status } from '../../../packages/engine/src/platform/status.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { drill } from '../../../packages/drills/test/drill-command.ts';
-import { serviceOf } from '../../../packages/machine/test/running-services.ts';
+import type { Status } from '@holdfast/engine/status';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { drill } from '@holdfast/drills/testing/drill-command';
+import { serviceOf } from '@holdfast/machine/testing/running-services';
 
 const SHOP = `name: shop
 testing: true

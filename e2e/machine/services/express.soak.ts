@@ -1,9 +1,9 @@
 /** An Express application keeps its users by one line: the store of express-session. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { instanceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { instanceOf, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const YAML = `name: shop
 services:

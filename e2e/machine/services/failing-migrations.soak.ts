@@ -1,11 +1,11 @@
 /** A migration that can't be applied holds new code back and leaves what runs alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { askAs } from '../../../packages/router/test/load.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { instanceOf, pidChanges, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { askAs } from '@holdfast/router/testing/load';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { instanceOf, pidChanges, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const SHOP = `name: shop
 services:

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { importVolume } from '../../../packages/client/src/volumes/transfer.ts';
-import { END_MARKER, IMPORT_SCRIPT } from '../../../packages/client/src/volumes/volume-scripts.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { channel, ECHO_COMMAND, echoCall } from '../../../packages/testing/src/http2-service.ts';
+import { PLATFORMS } from '@holdfast/cli/testing';
+import { importVolume } from '@holdfast/client/operations';
+import { END_MARKER, IMPORT_SCRIPT } from '@holdfast/client/testing';
+import { until } from '@holdfast/testing/until';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { channel, ECHO_COMMAND, echoCall } from '@holdfast/testing/http2-service';
 import { checkTransfers } from '../support/volume-transfers.ts';
-import { PLATFORMS } from '../../../packages/cli/src/platforms.ts';
 
 let app: AppFolder;
 

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FileLeaseStore } from '../../../packages/mariadb-ha/src/cluster/file-lease-store.ts';
-import { leaseFolder } from '../../../packages/machine/src/platform/state/state-folder.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { untilRedundant } from '../../../packages/machine/test/database-sql.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { leaseFolder } from '@holdfast/machine/testing';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { until } from '@holdfast/testing/command';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { soak } from '@holdfast/testing/soak';
 import { query } from './application-database.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
 
 const SHOP = `name: shop
 services:

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { statusWhen } from '../../../packages/machine/test/running-services.ts';
-import { HOST } from '../../../packages/router/test/haproxy.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { statusWhen } from '@holdfast/machine/testing/running-services';
+import { HOST } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 
 const SHOP = `name: shop
 services:

@@ -1,12 +1,12 @@
 /** `scale` reports users who lost their session, and a request that another one has superseded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, Status } from '../../../packages/engine/src/platform/status.ts';
-import type { Explanation } from '../../../packages/router/src/explain.ts';
-import { askAs } from '../../../packages/router/test/load.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { serviceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import type { InstanceStatus, Status } from '@holdfast/engine/status';
+import type { Explanation } from '@holdfast/router/tables';
+import { askAs } from '@holdfast/router/testing/load';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { serviceOf, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const APP = `name: app
 services:

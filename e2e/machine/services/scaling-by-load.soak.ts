@@ -1,10 +1,10 @@
 /** Instance counts follow the load, within the bounds in the file. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { askAs, Load } from '../../../packages/router/test/load.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { serviceOf, statusWhen } from '../../../packages/machine/test/running-services.ts';
+import { askAs, Load } from '@holdfast/router/testing/load';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
+import { serviceOf, statusWhen } from '@holdfast/machine/testing/running-services';
 
 const APP = `name: app
 services:

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { reportOf } from '../../../packages/testing/src/reports.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { reportOf } from '@holdfast/testing/reports';
+import { services } from '@holdfast/testing/services';
 
 const FILE = `name: shop
 services:

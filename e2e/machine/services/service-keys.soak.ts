@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { AppFolder, killNow } from '../../../packages/machine/test/app-folder.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { reportOf } from '../../../packages/testing/src/reports.ts';
-import { services } from '../../../packages/testing/src/services.ts';
-import { soak } from '../../../packages/testing/src/soak.ts';
+import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { reportOf } from '@holdfast/testing/reports';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 
 const DIARY = { variable: 'HOLDFAST_VOLUME_DATA' };
 

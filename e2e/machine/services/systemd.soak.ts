@@ -8,12 +8,12 @@ import { test } from 'node:test';
 import { cachedProgram } from '../../../test/cluster/programs.ts';
 import { repository } from '../../../test/cluster/run-script.ts';
 import { runProgram, succeeded } from '../../kubernetes/support/new-user.ts';
-import { callAll } from '../../../packages/machine/test/running-app.ts';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { eventually } from '../../../packages/router/test/haproxy.ts';
-import { keepLog } from '../../../packages/testing/src/kept-logs.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
-import { services } from '../../../packages/testing/src/services.ts';
+import { callAll } from '@holdfast/machine/testing/running-app';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
+import { program } from '@holdfast/testing/programs';
+import { services } from '@holdfast/testing/services';
 
 const FILE = `name: shop
 services:

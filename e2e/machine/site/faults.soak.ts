@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { InstalledMariadb } from '../../../packages/testing/src/installed-mariadb.ts';
+import { InstalledMariadb } from '@holdfast/testing/installed-mariadb';
 import { answersOf, createEveryKind, fillEveryKind } from '../backup/object-types.ts';
 import {
   ageKey,
@@ -26,9 +26,9 @@ import {
   must,
   order,
   untilBackup,
-} from '../../../packages/backup/test/shop.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
+} from '@holdfast/backup/testing/shop';
+import { until } from '@holdfast/testing/until';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
 import {
   caughtUp,
   rangeOf,
@@ -40,8 +40,8 @@ import {
   untilSite,
   WITHIN,
 } from './sites.ts';
-import { adminUrls, write, readAll, untilRedundant } from '../../../packages/machine/test/database-sql.ts';
-import { S3Server, BUCKET } from '../../../packages/backup/test/s3-server.ts';
+import { adminUrls, write, readAll, untilRedundant } from '@holdfast/machine/testing/database-sql';
+import { S3Server, BUCKET } from '@holdfast/backup/testing/s3-server';
 
 async function startSites(
   resources: AsyncDisposableStack,

@@ -3,14 +3,23 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { chunkName } from '../../../packages/backup/src/volumes/snapshots/snapshot-format.ts';
-import { sha256 } from '../../../packages/base/src/digest.ts';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { assertRefused, filesBelow, idsIn, listing, mark, must, order, start } from '../../../packages/backup/test/shop.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import { killNow, type AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { readAll, untilAll, untilRedundant, write } from '../../../packages/machine/test/database-sql.ts';
-import { InstalledMariadb } from '../../../packages/testing/src/installed-mariadb.ts';
+import { chunkName } from '@holdfast/backup/testing';
+import { sha256 } from '@holdfast/base';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import {
+  assertRefused,
+  filesBelow,
+  idsIn,
+  listing,
+  mark,
+  must,
+  order,
+  start,
+} from '@holdfast/backup/testing/shop';
+import { until } from '@holdfast/testing/until';
+import { killNow, type AppFolder } from '@holdfast/machine/testing/app-folder';
+import { readAll, untilAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
+import { InstalledMariadb } from '@holdfast/testing/installed-mariadb';
 import { caughtUp, createSite, FOLLOW, rangeOf, startPrimary, WITHIN } from './sites.ts';
 
 function assertFailed({ code, stdout, stderr }: Awaited<ReturnType<AppFolder['run']>>, cause: RegExp): void {

@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { DeployedFolder } from '../../kubernetes/support/deployed-folder.ts';
 import { startHoldfast } from '../../kubernetes/support/holdfast.ts';
-import { S3Server, BUCKET } from '../../../packages/backup/test/s3-server.ts';
+import { S3Server, BUCKET } from '@holdfast/backup/testing/s3-server';
 import { createSite, startPrimary, FOLLOW } from './sites.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 export interface TwoSites {
   readonly s3: S3Server;

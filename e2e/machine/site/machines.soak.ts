@@ -1,10 +1,10 @@
 /** Two sites on this machine, which share only a real S3 server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BUCKET, S3Server } from '../../../packages/backup/test/s3-server.ts';
-import { assertRefused, must, ORDERS } from '../../../packages/backup/test/shop.ts';
+import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
+import { assertRefused, must, ORDERS } from '@holdfast/backup/testing/shop';
 import { createSite, FOLLOW, Orders, startPrimary, untilSite } from './sites.ts';
-import { write } from '../../../packages/machine/test/database-sql.ts';
+import { write } from '@holdfast/machine/testing/database-sql';
 
 test('a planned move keeps every row, file, secret and ledger entry, and the old site forwards requests', async (t) => {
   await using s3 = await S3Server.start();

@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createPool, type RowDataPacket } from 'mysql2/promise';
-import { Ledger } from '../../../packages/ledger/src/client/ledger.ts';
+import { Ledger } from '@holdfast/ledger/client';
 
 const { DATABASE_URL = '', HOLDFAST_VOLUME_FILES: folder = '', TOKEN, MAIL, PORT, HOST } = process.env;
 const [database, ledger] = [createPool(DATABASE_URL), new Ledger()];

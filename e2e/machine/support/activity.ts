@@ -1,14 +1,10 @@
 /** What `database top`, `kill` and `queries` promise, on either platform. The service is the fixture `querying`. */
 import assert from 'node:assert/strict';
 import { stringify } from 'yaml';
-import type { Top } from '../../../packages/client/src/database/activity.ts';
-import {
-  changedQueries,
-  type QueryRanking,
-  type RankedQuery,
-} from '../../../packages/mariadb/src/activity/query-ranking.ts';
-import { until } from '../../../packages/testing/src/command.ts';
-import type { Result } from '../../../packages/machine/test/app-folder.ts';
+import type { Top } from '@holdfast/client/database';
+import { changedQueries, type QueryRanking, type RankedQuery } from '@holdfast/mariadb/activity';
+import { until } from '@holdfast/testing/command';
+import type { Result } from '@holdfast/machine/testing/app-folder';
 
 export interface Release {
   readonly migrate?: string;

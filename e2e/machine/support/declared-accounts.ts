@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions, parseConnectionUrl } from '../../../packages/mariadb/src/connection-url.ts';
-import { until } from '../../../packages/testing/src/until.ts';
-import type { AppFolder } from '../../../packages/machine/test/app-folder.ts';
+import { connectionOptions, parseConnectionUrl } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/until';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const TUNNEL_TIMEOUT_MS = 600_000;
 const WITHIN_MS = 120_000;

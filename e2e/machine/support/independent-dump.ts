@@ -4,7 +4,7 @@
  */
 import { escapeId } from 'mysql2';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../packages/mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 
 /** For each table, its definition and then its rows, sorted. */
 export type Dump = Readonly<Record<string, readonly string[]>>;

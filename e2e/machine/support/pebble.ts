@@ -10,10 +10,10 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { makeCertificate } from '../../../packages/testing/src/certificates.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { eventually, HOST } from '../../../packages/router/test/haproxy.ts';
-import { keepLog } from '../../../packages/testing/src/kept-logs.ts';
+import { makeCertificate } from '@holdfast/testing/certificates';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
 
 export interface Pebble extends AsyncDisposable {
   readonly directory: string;

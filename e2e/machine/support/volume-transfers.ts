@@ -1,7 +1,7 @@
 /** What `volume import` and `export` must do on both platforms. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import type { AppFolder, Result } from '../../../packages/machine/test/app-folder.ts';
+import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
 
 const FILES = `mkdir -p 'files/a b/empty' other; cd files; head -c 3000000 /dev/urandom > 'a b/photo'; echo 1 > .htaccess; echo 2 > ./-rf
 echo 3 > "$(printf 'K\\366ln $(x)\\n*')"; chmod 750 ./-rf; touch -d 2020-01-01 .htaccess; ln -s /nowhere link; echo 4 > ../other/new`;

@@ -6,9 +6,9 @@ import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { AppFolder } from '../../../packages/machine/test/app-folder.ts';
-import { freePort } from '../../../packages/testing/src/free-port.ts';
-import { program } from '../../../packages/testing/src/programs.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { freePort } from '@holdfast/testing/free-port';
+import { program } from '@holdfast/testing/programs';
 
 const repository = resolve(import.meta.dirname, '../../..');
 const STEP_TIMEOUT_MS = 180_000;

@@ -1,5 +1,5 @@
 /** Decides which of the user's secrets go into the archive. Pure. */
-import type { Environment } from '../../base/src/environment.ts';
+import type { Environment } from '@holdfast/base';
 import type { UserSecrets } from './archive/application-state.ts';
 import { type BackupSettings } from './settings.ts';
 import { credentialKeys } from './store/store-variables.ts';

@@ -1,5 +1,5 @@
 /** Reads an archive for a command, after the backup process has written what it has. */
-import { messageOf } from '../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import { History } from './archive/history.ts';
 import { backupProcess, NoBackupProcess } from './archiver/control.ts';
 import { withProgress } from './archiver/show-progress.ts';

@@ -1,4 +1,4 @@
-import { DRILL_SCHEMA } from '../../mariadb/src/accounts.ts';
+import { DRILL_SCHEMA } from '@holdfast/mariadb';
 
 /** The table that `drill restore` writes. */
 export const DRILL_TABLE = `${DRILL_SCHEMA}.restored`;

@@ -2,7 +2,7 @@
  * Finds the secrets that fit restored data. An archive has a `state/` object for each change of them. Any of those may be missing
  * or damaged, and a restore without the key continues the row under another key.
  */
-import { messageOf } from '../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import type { ApplicationState, UserSecrets } from './archive/application-state.ts';
 import { DamagedArchive } from './archive/archive.ts';
 import { identityOf } from './archive/keys.ts';

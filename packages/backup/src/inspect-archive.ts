@@ -1,6 +1,5 @@
 /** Finds out whether a location has a backup that a new, empty database would stand beside. It needs no key, and only reads. */
-import type { Environment } from '../../base/src/environment.ts';
-import { messageOf } from '../../base/src/errors.ts';
+import { messageOf, type Environment } from '@holdfast/base';
 import { Archive } from './archive/archive.ts';
 import type { ArchiveFinding } from './messages.ts';
 import type { BackupSettings } from './settings.ts';

@@ -1,5 +1,5 @@
 /** The operations that are about an installation's key and secrets, and not about its data. */
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { ApplicationState, CommandEnd } from './archive/application-state.ts';
 import { DamagedArchive, type Archive } from './archive/archive.ts';
 import { identityOf } from './archive/keys.ts';

@@ -1,6 +1,6 @@
 /** What the backup process and the backup commands know about an installation, on either platform. */
-import type { Environment } from '../../base/src/environment.ts';
-import type { BackupServer } from '../../mariadb-ha/src/backup/backup-server.ts';
+import type { Environment } from '@holdfast/base';
+import type { BackupServer } from '@holdfast/mariadb-ha/backup';
 import type { ArchiveClock } from './archive/archive-clock.ts';
 import { Archive } from './archive/archive.ts';
 import type { ApplicationState } from './archive/application-state.ts';

@@ -1,7 +1,6 @@
 /** What commands tell the user about backups. Pure. */
-import { duration, printable, timeText } from '../../base/src/format.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
-import { quotedName } from '../../mariadb/src/accounts.ts';
+import { duration, printable, shellWord, timeText } from '@holdfast/base/text';
+import { quotedName } from '@holdfast/mariadb';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */

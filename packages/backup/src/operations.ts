@@ -2,7 +2,7 @@
  * Everything that commands do with an archive. Requests and results are JSON, because on a cluster they run in the backup pod,
  * which has the store's credentials and reaches the database.
  */
-import { messageOf, OperationError, UserError } from '../../base/src/errors.ts';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
 import type { Base } from './archive/format.ts';
 import { History } from './archive/history.ts';
 import { describeHole } from './archive/hole-names.ts';

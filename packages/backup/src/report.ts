@@ -1,6 +1,6 @@
 /** The state of an application's backups, as the backup process reports it and `status` shows it. Pure. */
 import * as z from 'zod';
-import { parseJson } from '../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 
 const time = (description: string): z.ZodExactOptional<z.ZodInt> =>
   z.int().describe(`${description}, in ms since the epoch.`).exactOptional();

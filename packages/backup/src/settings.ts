@@ -1,6 +1,6 @@
 /** The settings of the backup process. Pure. */
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { vendorOf } from './store/location.ts';
-import type { DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
 import type { BackupPolicy, StoreSettings } from './options.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { pollUntil, seededRandom, sleep } from '@holdfast/base';
 import type { LogArchiver } from '../src/archiver/log-archiver.ts';
 import { VolumeKeeper } from '../src/archiver/volume-keeper.ts';
 import { verifySnapshots } from '../src/verify/verify.ts';
@@ -15,10 +16,7 @@ import { chunkName, snapshotName } from '../src/volumes/snapshots/snapshot-forma
 import { retainSnapshots, Sweep } from '../src/volumes/snapshots/snapshot-retention.ts';
 import type { TakenSnapshot } from '../src/volumes/snapshots/take-snapshot.ts';
 import { VolumeFollower } from '../src/volumes/snapshots/volume-follower.ts';
-import { pollUntil } from '../../base/src/poll.ts';
-import { seededRandom } from '../../base/src/seeded-random.ts';
-import { sleep } from '../../base/src/sleep.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 import { Bench, described, throughAgent, VOLUMES } from './volume-bench.ts';
 
 interface Following extends AsyncDisposable {

@@ -1,10 +1,10 @@
 /** Binary log events and a store in memory, for tests that need no server. */
 import { crc32, deflateSync } from 'node:zlib';
+import { MAGIC, type Transaction } from '@holdfast/mariadb-ha/backup';
 import type { Archive } from '../src/archive/archive.ts';
 import type { Leg } from '../src/archive/history.ts';
 import { chainOf, transactionsOf } from '../src/archive/read-log.ts';
 import { Locked, type ObjectStore } from '../src/store/object-store.ts';
-import { MAGIC, type Transaction } from '../../mariadb-ha/src/backup/binlog-events.ts';
 
 function event(type: number, body: Buffer): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(19), body, Buffer.alloc(4)]);

@@ -7,8 +7,8 @@ import { entryName, mergedName, RANGE_ENTRIES } from '../src/archive/format.ts';
 import { identitiesIn } from '../src/archive/keys.ts';
 import { MERGE_AFTER } from '../src/archive/merge-log.ts';
 import { FolderStore } from '../src/store/folder-store.ts';
-import { until } from '../../testing/src/command.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { until } from '@holdfast/testing/command';
+import { inSoak } from '@holdfast/testing/soak';
 import { ageKey, createShop, idsIn, IN_FOLDER, mark, must, order, restoreByHand, start } from './shop.ts';
 
 /** Adds the entries of an idle application, until the first range is full and old enough to be merged. */

@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AwsClient, AwsV4Signer } from 'aws4fetch';
 import { cachedProgram } from '../../../test/cluster/programs.ts';
-import { until } from '../../testing/src/command.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { until } from '@holdfast/testing/command';
+import { freePort } from '@holdfast/testing/free-port';
 
 export const BUCKET = 'backups';
 

@@ -7,6 +7,9 @@ import * as fs from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { describe, it, test } from 'node:test';
+import { pollUntil } from '@holdfast/base';
+import { makeGroupCertificate } from '@holdfast/mariadb';
+import { groupTls } from '@holdfast/mariadb-ha/agent';
 import { Archive } from '../src/archive/archive.ts';
 import { holdArchive } from '../src/archive/retention.ts';
 import type { LogArchiver } from '../src/archiver/log-archiver.ts';
@@ -19,9 +22,6 @@ import { removeTree } from '../src/volumes/files/write-folder.ts';
 import { retainSnapshots } from '../src/volumes/snapshots/snapshot-retention.ts';
 import { listSnapshots, writeListing, writeSnapshot } from '../src/volumes/snapshots/snapshots.ts';
 import type { TakenSnapshot } from '../src/volumes/snapshots/take-snapshot.ts';
-import { pollUntil } from '../../base/src/poll.ts';
-import { groupTls } from '../../mariadb-ha/src/agent/group-tls.ts';
-import { makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
 import { ageKey } from './shop.ts';
 import {
   Bench,

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after } from 'node:test';
+import { makeGroupCertificate } from '@holdfast/mariadb';
 import { Archive } from '../src/archive/archive.ts';
 import { identityOf } from '../src/archive/keys.ts';
 import type { Work } from '../src/restore/work.ts';
@@ -18,7 +19,6 @@ import { planVolumes } from '../src/volumes/plan-volumes.ts';
 import { VolumeRestore } from '../src/volumes/restore-volumes.ts';
 import { listSnapshots } from '../src/volumes/snapshots/snapshots.ts';
 import { takeSnapshot, type TakenSnapshot } from '../src/volumes/snapshots/take-snapshot.ts';
-import { makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
 import { MemoryStore } from './made-up-log.ts';
 
 export const temporary: string = fs.mkdtempSync(join(tmpdir(), 'holdfast-volumes-'));

@@ -1,13 +1,16 @@
 /** `holdfast capacity` measures how many users an application can serve, and names the bottleneck. */
-import { UserError } from '../../base/src/errors.ts';
-import type { StageProgress } from '../../drills/src/capacity/measure-capacity.ts';
-import { jsonReport } from '../../drills/src/capacity/report/json-report.ts';
-import { textReport } from '../../drills/src/capacity/report/text-report.ts';
-import { grouped, inPercent } from '../../drills/src/capacity/report/sentence.ts';
-import { runCapacity } from '../../drills/src/capacity/run-capacity.ts';
-import { serveLoad } from '../../drills/src/load/generator/load-process.ts';
-import type { LoadTestOptions } from '../../drills/src/load/preconditions.ts';
-import type { Scenario } from '../../drills/src/load/scenario/scenario.ts';
+import { UserError } from '@holdfast/base';
+import {
+  grouped,
+  inPercent,
+  jsonReport,
+  runCapacity,
+  textReport,
+  type LoadTestOptions,
+  type Scenario,
+  type StageProgress,
+} from '@holdfast/drills/capacity';
+import { serveLoad } from '@holdfast/drills/load';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

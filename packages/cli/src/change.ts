@@ -1,14 +1,17 @@
 /** `holdfast scale`, `restart` and `migrate run` request a change and show its progress. */
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { counted } from '../../base/src/format.ts';
-import type { AppClient } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { type Operation, restartOperation, scaleOperation } from '../../client/src/operations.ts';
-import { describeProblems, targetFlags } from '../../client/src/problems.ts';
-import { isDecided, readinessOfParts, readinessOfRelease } from '../../client/src/readiness.ts';
-import { usersCutOff } from '../../client/src/users-cut-off.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { connect, describeProblems, targetFlags, type AppClient } from '@holdfast/client';
+import {
+  isDecided,
+  readinessOfParts,
+  readinessOfRelease,
+  restartOperation,
+  scaleOperation,
+  usersCutOff,
+  type Operation,
+} from '@holdfast/client/operations';
+import type { AppStatus, Status } from '@holdfast/engine/status';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { reportUnfinished } from './display/follow-rollout.ts';
 import { follow, followRelease } from './display/follow.ts';

@@ -1,5 +1,5 @@
 /** Checks the flags that choose between this machine and a cluster. */
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { CommonOptions } from './command.ts';
 
 /** A user who names only a namespace means a cluster, so the command must not act on this machine instead. */

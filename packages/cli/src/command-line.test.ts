@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Command } from 'commander';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { commandLine } from './command-line.ts';
 
 function program(): Command {

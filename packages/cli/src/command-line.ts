@@ -3,7 +3,7 @@
  * it runs, because the sidecars and init containers of every pod start through here and need little of it.
  */
 import { Command } from 'commander';
-import { version } from '../../base/src/own-build.ts';
+import { version } from '@holdfast/base/processes';
 import type { AddCommand, CommandContext, CommonOptions } from './command.ts';
 import { addBackup, addRestore } from './commands/backup.ts';
 import { addDaemons } from './commands/daemons.ts';

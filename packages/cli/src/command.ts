@@ -1,8 +1,8 @@
 /** The options and the process context that every command receives. */
+import type { Environment } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
 import { PLATFORMS } from './platforms.ts';
 import type { Command } from 'commander';
-import type { Environment } from '../../base/src/environment.ts';
-import type { Target } from '../../client/src/app-client.ts';
 
 export interface CommandContext {
   readonly cwd: string;

@@ -1,6 +1,6 @@
 /** `holdfast completion` writes a shell's completion script from the command tree. Pure. */
 import type { Command } from 'commander';
-import { shellWord } from '../../base/src/shell-command.ts';
+import { shellWord } from '@holdfast/base/text';
 
 interface Word {
   readonly text: string;

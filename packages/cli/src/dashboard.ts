@@ -1,7 +1,7 @@
 /** `holdfast dashboard` serves a live page about the application until Ctrl-C. */
 import { once } from 'node:events';
-import { connect } from '../../client/src/connect.ts';
-import { serveDashboard } from '../../dashboard/src/server.ts';
+import { connect } from '@holdfast/client';
+import { serveDashboard } from '@holdfast/dashboard';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,15 +1,25 @@
 /** `holdfast database top`, `kill` and `queries`. */
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { counted, duration, printable, timeText } from '../../base/src/format.ts';
-import { sleep } from '../../base/src/sleep.ts';
-import { platformOf } from '../../client/src/connect.ts';
-import { changeText, preparedAdvice, rowsText, shortDuration } from '../../client/src/database/activity-text.ts';
-import { queriesOf, topOf, type Top, type TopConnection } from '../../client/src/database/activity.ts';
-import { killOperation } from '../../client/src/operations.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import type { PlanStep } from '../../mariadb/src/activity/query-figures.ts';
-import { changedQueries, type QueryRanking, type RankedQuery } from '../../mariadb/src/activity/query-ranking.ts';
-import { shortened } from '../../mariadb/src/activity/statement-shape.ts';
+import { EXIT_FAILED, sleep, UserError } from '@holdfast/base';
+import { counted, duration, printable, timeText } from '@holdfast/base/text';
+import { platformOf, targetFlags } from '@holdfast/client';
+import {
+  changeText,
+  preparedAdvice,
+  queriesOf,
+  rowsText,
+  shortDuration,
+  topOf,
+  type Top,
+  type TopConnection,
+} from '@holdfast/client/database';
+import { killOperation } from '@holdfast/client/operations';
+import {
+  changedQueries,
+  shortened,
+  type PlanStep,
+  type QueryRanking,
+  type RankedQuery,
+} from '@holdfast/mariadb/activity';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';

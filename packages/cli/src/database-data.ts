@@ -1,13 +1,11 @@
 /** `holdfast database shell` and `dump`. */
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { megabytes } from '../../base/src/format.ts';
-import { connect } from '../../client/src/connect.ts';
-import { keepPrivate } from '../../machine/src/client/private-output.ts';
-import { dumpDatabase, dumpToFile } from '../../client/src/database/dump.ts';
-import { runShell, runStatement } from '../../client/src/database/shell.ts';
-import type { SqlAccess } from '../../client/src/database/sql-access.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { megabytes } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import { dumpDatabase, dumpToFile, runShell, runStatement, type SqlAccess } from '@holdfast/client/database';
+import { keepPrivate } from '@holdfast/machine';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';

@@ -2,21 +2,24 @@
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { EXIT_FAILED, messageOf, UserError } from '../../base/src/errors.ts';
-import { counted, duration, printable } from '../../base/src/format.ts';
-import type { AppClient, Target } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { importDatabase, type ImportRequest, type ImportResult } from '../../client/src/database/import.ts';
-import { databaseClients, restartAndWait } from '../../client/src/database/restart-after-import.ts';
-import { switchMaintenance } from '../../client/src/maintenance.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import { connectionUrl, parseConnectionUrl, redacted } from '../../mariadb/src/connection-url.ts';
-import { SourceDatabase } from '../../migrator/src/import/source/source-database.ts';
+import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
+import { counted, duration, printable } from '@holdfast/base/text';
+import { connect, targetFlags, type AppClient, type Target } from '@holdfast/client';
+import {
+  databaseClients,
+  importDatabase,
+  importInitialData,
+  restartAndWait,
+  type ImportRequest,
+  type ImportResult,
+} from '@holdfast/client/database';
+import { switchMaintenance } from '@holdfast/client/operations';
+import { connectionUrl, parseConnectionUrl, redacted } from '@holdfast/mariadb';
+import { SourceDatabase } from '@holdfast/migrator/import';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 import { askHidden } from './secret.ts';
-import { importInitialData } from '../../client/src/database/initial-data.ts';
 
 export interface ImportOptions extends CommonOptions {
   readonly from?: string;

@@ -1,16 +1,15 @@
 /** `holdfast database verify`. */
-import { EXIT_FAILED } from '../../base/src/errors.ts';
-import { printable } from '../../base/src/format.ts';
-import { connect } from '../../client/src/connect.ts';
-import { verifyServers, type VerifyResult } from '../../client/src/database/verify.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import type { ComparisonStatus } from '../../mariadb-ha/src/verify/comparison-status.ts';
+import { EXIT_FAILED } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import { connect, targetFlags } from '@holdfast/client';
+import { verifyServers, type VerifyResult } from '@holdfast/client/database';
 import {
   comparisonLines,
   comparisonSentence,
   differenceText,
   progressText,
-} from '../../mariadb-ha/src/verify/comparison-text.ts';
+  type ComparisonStatus,
+} from '@holdfast/mariadb-ha/status';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,22 +1,22 @@
 /** `holdfast database status`, `url`, `tunnel`, `switchover` and `rotate`. */
 import { once } from 'node:events';
-import { EXIT_FAILED } from '../../base/src/errors.ts';
-import type { UrlRequest } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { acceptData } from '../../client/src/database/accept-data.ts';
-import { databaseHealth } from '../../client/src/database/health.ts';
-import { replicationState, withAlignedPositions } from '../../client/src/database/members.ts';
-import { rotateLogin, rotatePasswords } from '../../client/src/database/rotate-passwords.ts';
-import type { TunnelRequest } from '../../client/src/database/tunnel.ts';
-import { switchoverOperation } from '../../client/src/operations.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import { needsOperator } from '../../mariadb-ha/src/recovery/data-report.ts';
-import type { MemberStatus } from '../../engine/src/platform/status.ts';
+import { EXIT_FAILED } from '@holdfast/base';
+import { connect, targetFlags, type UrlRequest } from '@holdfast/client';
+import {
+  acceptData,
+  databaseHealth,
+  replicationState,
+  rotateLogin,
+  rotatePasswords,
+  withAlignedPositions,
+  type TunnelRequest,
+} from '@holdfast/client/database';
+import { switchoverOperation } from '@holdfast/client/operations';
+import type { AppStatus, MemberStatus } from '@holdfast/engine/status';
+import { comparisonLines, isDiffering, needsOperator } from '@holdfast/mariadb-ha/status';
 import { change } from './change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import { comparisonLines, isDiffering } from '../../mariadb-ha/src/verify/comparison-text.ts';
 
 export type UrlOptions = CommonOptions & UrlRequest;
 
@@ -70,7 +70,7 @@ export async function databaseUrl(options: UrlOptions, context: CommandContext):
 
 /** Prints a URL on 127.0.0.1 that leads to the database, and keeps it working until the command is interrupted. */
 export async function databaseTunnel(options: TunnelOptions, context: CommandContext): Promise<number> {
-  const { openTunnel } = await import('../../client/src/database/tunnel.ts');
+  const { openTunnel } = await import('@holdfast/client/database');
   await using tunnel = await openTunnel(targetOf(options, context), options);
   if (options.json === true) printJson(context, { url: tunnel.url });
   else print(context, tunnel.url);

@@ -1,8 +1,13 @@
 /** `holdfast deploy`, `release` and `rollback` change an application on a cluster and follow the rollout. */
-import { UserError } from '../../base/src/errors.ts';
-import { deployApp, previewDeploy, type DeployRequest } from '../../kubernetes/src/client/deploy.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import { releaseImages, rollBack } from '../../kubernetes/src/client/release.ts';
+import { UserError } from '@holdfast/base';
+import { targetFlags } from '@holdfast/client';
+import {
+  deployApp,
+  previewDeploy,
+  releaseImages,
+  rollBack,
+  type DeployRequest,
+} from '@holdfast/kubernetes/deploy';
 import { checkStore } from './backup/check-store.ts';
 import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';

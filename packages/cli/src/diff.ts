@@ -2,8 +2,8 @@
  * `holdfast diff` shows what `deploy` would change in the App and in the objects that are rendered from it. The exit
  * codes are those of diff(1): 0 for no difference, 1 for differences, 2 for an error.
  */
-import { OperationError, UserError } from '../../base/src/errors.ts';
-import { diffApp, type AppDiff } from '../../kubernetes/src/client/deploy.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { diffApp, type AppDiff } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

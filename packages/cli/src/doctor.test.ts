@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMergedApp } from '../../spec/src/parse.ts';
-import { productionChecklist, type ChecklistItem } from '../../client/src/production/checklist.ts';
-import { fileLines } from '../../client/src/production/file-lines.ts';
-import { toYaml } from '../../base/src/yaml-output.ts';
+import { toYaml } from '@holdfast/base/yaml';
+import { fileLines, productionChecklist, type ChecklistItem } from '@holdfast/client/testing';
+import { parseMergedApp } from '@holdfast/spec/parse';
 import { renderLines } from './doctor.ts';
 
 const web = { run: 'node web.js', image: 'web' };

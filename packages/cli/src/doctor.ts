@@ -1,8 +1,7 @@
 /** `holdfast doctor` reports what is missing on this machine or a cluster, and how to fix it. */
-import { EXIT_FAILED } from '../../base/src/errors.ts';
-import { platformOf } from '../../client/src/connect.ts';
-import type { Finding } from '../../client/src/finding.ts';
-import type { FileLines } from '../../client/src/production/file-lines.ts';
+import { EXIT_FAILED } from '@holdfast/base';
+import { platformOf, type Finding } from '@holdfast/client';
+import type { FileLines } from '@holdfast/client/operations';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';
@@ -22,7 +21,7 @@ export async function doctor(options: DoctorOptions, context: CommandContext): P
 }
 
 async function production(options: CommonOptions, context: CommandContext): Promise<number> {
-  const { productionReport } = await import('../../client/src/production/production-findings.ts');
+  const { productionReport } = await import('@holdfast/client/operations');
   const target = targetOf(options, context);
   const { findings, add } = await productionReport(target);
   const file = ['holdfast.yaml', ...(target.values ?? [])].join(' or ');

@@ -1,5 +1,5 @@
 /** `holdfast down` stops an application and keeps its data. */
-import { platformOf } from '../../client/src/connect.ts';
+import { platformOf } from '@holdfast/client';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

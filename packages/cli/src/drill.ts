@@ -1,21 +1,26 @@
 /** `holdfast drill` injects a fault into a running application under load, and shows whether anything was lost. */
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { duration, timeText } from '../../base/src/format.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { duration, timeText } from '@holdfast/base/text';
+import { LOSE_SITE_DRILL, runLoseSiteDrill } from '@holdfast/client/sites';
 import {
+  availableDrills,
   cleanUpDivergence,
+  clusterUndo,
   DIVERGENCE_DRILL,
+  hasPassed,
+  jsonReport,
+  RESTORE_DRILL,
   runDivergenceDrill,
-} from '../../drills/src/drill/divergence/divergence-drill.ts';
-import type { Drill } from '../../drills/src/drill/drills.ts';
-import { hasPassed, jsonReport, textReport } from '../../drills/src/drill/report.ts';
-import { RESTORE_DRILL, runRestoreDrill } from '../../drills/src/drill/restore-drill.ts';
-import { availableDrills, clusterUndo, runDrills } from '../../drills/src/drill/run-drills.ts';
-import type { LoadTestOptions } from '../../drills/src/load/preconditions.ts';
+  runDrills,
+  runRestoreDrill,
+  textReport,
+  type Drill,
+} from '@holdfast/drills';
+import type { LoadTestOptions } from '@holdfast/drills/capacity';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { StepProgress } from './display/step-progress.ts';
 import { durationOf } from './duration-option.ts';
-import { runLoseSiteDrill, LOSE_SITE_DRILL } from '../../client/src/site/drill.ts';
 
 export interface DrillOptions extends CommonOptions, LoadTestOptions {
   /** Uncordons a node. This is the undo command of `drain-node` and `lose-node`. */

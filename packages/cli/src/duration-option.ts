@@ -1,5 +1,5 @@
-import { UserError } from '../../base/src/errors.ts';
-import { parseDuration } from '../../base/src/units.ts';
+import { UserError } from '@holdfast/base';
+import { parseDuration } from '@holdfast/base/text';
 
 /** The longest delay that a timer supports, in ms. */
 const LONGEST = 2 ** 31 - 1;

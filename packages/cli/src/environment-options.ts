@@ -1,7 +1,6 @@
 /** Turns the name of an environment into the options that it stands for. */
 import type { Command } from 'commander';
-import { defined } from '../../base/src/defined.ts';
-import { UserError } from '../../base/src/errors.ts';
+import { defined, UserError } from '@holdfast/base';
 import type { CommonOptions } from './command.ts';
 
 interface EnvironmentOptions extends CommonOptions {
@@ -23,7 +22,7 @@ export async function optionsOf(command: Command, cwd: string): Promise<CommonOp
       throw new UserError('--values applies to a cluster; add --context NAME or --environment NAME');
     return options;
   }
-  const { findEnvironment } = await import('../../spec/src/environments.ts');
+  const { findEnvironment } = await import('@holdfast/spec/parse');
   const { values = [], ...place } = await findEnvironment(name, options.app, cwd);
   const given = Object.entries(options).filter(([key]) => command.getOptionValueSource(key) === 'cli');
   return {

@@ -1,7 +1,7 @@
 /** `holdfast explain KEY` shows which instance owns a user, and why. */
-import { counted, duration, printable } from '../../base/src/format.ts';
-import { connect } from '../../client/src/connect.ts';
-import type { Explanation } from '../../router/src/explain.ts';
+import { counted, duration, printable } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import type { Explanation } from '@holdfast/router/tables';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

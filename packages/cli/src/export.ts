@@ -1,6 +1,6 @@
 /** `holdfast export` writes an application as a Helm chart, and says what is in it. */
-import { shellWord } from '../../base/src/shell-command.ts';
-import { exportApp } from '../../kubernetes/src/client/export.ts';
+import { shellWord } from '@holdfast/base/text';
+import { exportApp } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,13 +1,10 @@
 /** Sets the secrets that `init` has kept out of `holdfast.yaml`. It translates the project again, so no value is stored in between. */
-import { composeFile } from '../../init/src/compose/compose-file.ts';
-import { SECRET_SUFFIX } from '../../init/src/compose/compose-secrets.ts';
-import { inspectCompose } from '../../init/src/compose/inspect-compose.ts';
-import { inspectFolder } from '../../init/src/inspect-folder.ts';
-import { loadApp } from '../../spec/src/load.ts';
-import { neededSecrets } from '../../spec/src/needed-secrets.ts';
-import { UserError } from '../../base/src/errors.ts';
-import type { Target } from '../../client/src/app-client.ts';
-import { secretEntries, type SecretStore } from '../../client/src/secrets/secrets.ts';
+import { UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { secretEntries, type SecretStore } from '@holdfast/client/operations';
+import { composeFile, inspectCompose, inspectFolder, SECRET_SUFFIX } from '@holdfast/init';
+import { neededSecrets } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 
 export interface ImportedSecret {
   readonly secret: string;

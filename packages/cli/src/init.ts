@@ -2,19 +2,21 @@
 import { existsSync } from 'node:fs';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { missingIgnoreLines } from '../../init/src/build-context/ignore-files.ts';
-import { composeFile, type ComposeResult } from '../../init/src/compose/compose-file.ts';
-import { inspectCompose, type InspectOptions } from '../../init/src/compose/inspect-compose.ts';
-import { initFile } from '../../init/src/init-file.ts';
-import { inspectFolder } from '../../init/src/inspect-folder.ts';
-import { appJsonSchema } from '../../spec/src/schema/json-schema.ts';
-import { APP_FILE_NAME } from '../../spec/src/locate.ts';
-import { parseApp } from '../../spec/src/parse.ts';
-import { neededSecrets } from '../../spec/src/needed-secrets.ts';
-import { errorCode, OperationError, UserError } from '../../base/src/errors.ts';
-import { readIfThere } from '../../base/src/files.ts';
-import { listed } from '../../base/src/format.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { listed, shellWord } from '@holdfast/base/text';
+import {
+  composeFile,
+  initFile,
+  inspectCompose,
+  inspectFolder,
+  type ComposeResult,
+  type InspectOptions,
+} from '@holdfast/init';
+import { missingIgnoreLines } from '@holdfast/init/build-context';
+import { APP_FILE_NAME, neededSecrets } from '@holdfast/spec';
+import { parseApp } from '@holdfast/spec/parse';
+import { appJsonSchema } from '@holdfast/spec/schema';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 
@@ -71,7 +73,7 @@ async function inspectOptions(
 ): Promise<InspectOptions> {
   const isOffline = offline || !['', '0'].includes(env['HOLDFAST_OFFLINE'] ?? '');
   if (isOffline) return { shell: env };
-  const { imageLookup } = await import('../../kubernetes/src/client/deploy/images/image-lookup.ts');
+  const { imageLookup } = await import('@holdfast/kubernetes/deploy');
   return { shell: env, lookUpImage: imageLookup({ env, interrupted }) };
 }
 

@@ -1,10 +1,8 @@
 /** The import of `database.initialData` during `up` and `deploy`. */
-import { messageOf, OperationError, UserError } from '../../base/src/errors.ts';
-import { counted } from '../../base/src/format.ts';
-import type { Target } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { importInitialData } from '../../client/src/database/initial-data.ts';
-import { targetFlags } from '../../client/src/problems.ts';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { connect, targetFlags, type Target } from '@holdfast/client';
+import { importInitialData } from '@holdfast/client/database';
 import type { CommandContext } from './command.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 

@@ -1,7 +1,6 @@
 /** `holdfast install-service` writes a systemd unit, and prints the commands that enable it. */
-import { listed } from '../../base/src/format.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
-import { installUnit, serviceUnit, type InstalledUnit, type ServiceUnit } from '../../machine/src/client/install-service.ts';
+import { listed, shellWord } from '@holdfast/base/text';
+import { installUnit, serviceUnit, type InstalledUnit, type ServiceUnit } from '@holdfast/machine';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

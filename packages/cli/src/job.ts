@@ -1,9 +1,9 @@
 /** `holdfast job run` runs a scheduled job now, shows its output, and exits with its verdict. */
-import { jobId } from '../../spec/src/jobs/job-id.ts';
-import { EXIT_FAILED, OperationError } from '../../base/src/errors.ts';
-import { duration } from '../../base/src/format.ts';
-import { connect } from '../../client/src/connect.ts';
-import { describeResult } from '../../engine/src/platform/job-results.ts';
+import { EXIT_FAILED, OperationError } from '@holdfast/base';
+import { duration } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import { describeResult } from '@holdfast/engine/status';
+import { jobId } from '@holdfast/spec/jobs';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,5 +1,5 @@
 /** `holdfast logs` shows the output of an instance, a service or the whole application, each line with its source. */
-import { connect } from '../../client/src/connect.ts';
+import { connect } from '@holdfast/client';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { prefixed } from './display/show-output.ts';

@@ -1,8 +1,7 @@
 /** Runs the command in this process's arguments, and turns signals and errors into exit codes. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { EXIT_FAILED, EXIT_USER, UserError } from '../../base/src/errors.ts';
+import { EXIT_FAILED, EXIT_USER, UserError, withTargetFlags } from '@holdfast/base';
 import { commandLine } from './command-line.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { withCauses } from './display/error-text.ts';
@@ -56,8 +55,7 @@ async function report(error: unknown, options: CommonOptions & { into?: string }
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USER;
   // Advice after a failed `restore --into` must not act on the original.
   const target = { ...options, namespace: options.into ?? options.namespace };
-  const flags =
-    target.context === undefined ? '' : (await import('../../client/src/problems.ts')).targetFlags(target);
+  const flags = target.context === undefined ? '' : (await import('@holdfast/client')).targetFlags(target);
   const text = withTargetFlags(withCauses(error), flags);
   const kind = error instanceof UserError ? 'user' : 'operation';
   process.stderr.write(`holdfast: ${text}\n`);

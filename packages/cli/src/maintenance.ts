@@ -1,7 +1,6 @@
 /** `holdfast maintenance on` and `off`. */
-import { connect } from '../../client/src/connect.ts';
-import { switchMaintenance } from '../../client/src/maintenance.ts';
-import { targetFlags } from '../../client/src/problems.ts';
+import { connect, targetFlags } from '@holdfast/client';
+import { switchMaintenance } from '@holdfast/client/operations';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

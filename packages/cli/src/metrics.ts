@@ -1,7 +1,7 @@
 /** `holdfast metrics` prints every component's metrics, or the configuration with which Prometheus scrapes them. */
-import { UserError } from '../../base/src/errors.ts';
-import { toYaml } from '../../base/src/yaml-output.ts';
-import { connect } from '../../client/src/connect.ts';
+import { UserError } from '@holdfast/base';
+import { toYaml } from '@holdfast/base/yaml';
+import { connect } from '@holdfast/client';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,6 +1,6 @@
 /** `holdfast notify test`. */
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { connect } from '../../client/src/connect.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { connect } from '@holdfast/client';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,6 +1,6 @@
 /** `holdfast open` prints a URL at which this machine reaches the router, and on a cluster keeps it working. */
 import { once } from 'node:events';
-import { connect } from '../../client/src/connect.ts';
+import { connect } from '@holdfast/client';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,5 +1,5 @@
-import { clusterAccess } from '../../kubernetes/src/client/platform-access.ts';
-import { machineAccess } from '../../machine/src/client/platform-access.ts';
-import type { Platforms } from '../../client/src/platform-access.ts';
+import type { Platforms } from '@holdfast/client';
+import { clusterAccess } from '@holdfast/kubernetes';
+import { machineAccess } from '@holdfast/machine';
 
 export const PLATFORMS: Platforms = { machine: machineAccess, cluster: clusterAccess };

@@ -1,6 +1,6 @@
 /** `holdfast render` prints what `deploy` would send, or what the controller would create, as YAML. */
-import { toYaml } from '../../base/src/yaml-output.ts';
-import { renderApp } from '../../kubernetes/src/client/deploy.ts';
+import { toYaml } from '@holdfast/base/yaml';
+import { renderApp } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { printJson } from './display/output.ts';
 

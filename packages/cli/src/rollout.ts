@@ -1,10 +1,7 @@
 /** `holdfast rollout status`, `promote` and `abort`. */
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { EXIT_FAILED } from '../../base/src/errors.ts';
-import { canariesOf, type ServiceRollout } from '../../client/src/canaries.ts';
-import { connect } from '../../client/src/connect.ts';
-import { canaryOperation } from '../../client/src/operations.ts';
-import { targetFlags } from '../../client/src/problems.ts';
+import { EXIT_FAILED, withTargetFlags } from '@holdfast/base';
+import { connect, targetFlags } from '@holdfast/client';
+import { canariesOf, canaryOperation, type ServiceRollout } from '@holdfast/client/operations';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { slowerStatements } from './display/database-causes.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,6 +1,6 @@
 /** `holdfast run` runs one command with a service's environment, such as a framework's console. */
-import { UserError } from '../../base/src/errors.ts';
-import { platformOf } from '../../client/src/connect.ts';
+import { UserError } from '@holdfast/base';
+import { platformOf } from '@holdfast/client';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 

@@ -1,9 +1,9 @@
 /** `holdfast secret set`, `import`, `list` and `remove`. A value is never an argument, and is never printed. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { UserError } from '../../base/src/errors.ts';
-import { printable } from '../../base/src/format.ts';
-import { platformOf } from '../../client/src/connect.ts';
+import { UserError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import { platformOf } from '@holdfast/client';
 import {
   MOST_SECRET_BYTES,
   removeSecret,
@@ -11,7 +11,7 @@ import {
   secretEntries,
   secretsOfFile,
   secretValue,
-} from '../../client/src/secrets/secrets.ts';
+} from '@holdfast/client/operations';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,11 +1,9 @@
 /** `holdfast session check` tests an instance, written in any language, against the handoff protocol. */
 import { readFile } from 'node:fs/promises';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import { counted } from '../../base/src/format.ts';
-import { parseKeySource } from '../../sessions/src/protocol/request-key.ts';
-import { checkInstance, type RuleVerdict } from '../../sessions/src/check/check-instance.ts';
-import { answerOf, type CheckedInstance } from '../../sessions/src/check/harness.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { answerOf, checkInstance, type CheckedInstance, type RuleVerdict } from '@holdfast/sessions/check';
+import { parseKeySource, type UserKey } from '@holdfast/sessions/protocol';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

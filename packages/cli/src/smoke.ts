@@ -1,16 +1,13 @@
 /** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
-import { loadApp } from '../../spec/src/load.ts';
-import type { SmokeRequest } from '../../spec/src/model.ts';
-import { isWildcard } from '../../router/src/request-match.ts';
-import { publicHosts } from '../../spec/src/public-hosts.ts';
-import { smoke as smokeSchema } from '../../spec/src/schema/smoke-schema.ts';
-import { defined } from '../../base/src/defined.ts';
-import { EXIT_FAILED, UserError } from '../../base/src/errors.ts';
-import type { RouterAccess } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../../engine/src/platform/smoke-request.ts';
+import { defined, EXIT_FAILED, UserError } from '@holdfast/base';
+import { connect, type RouterAccess } from '@holdfast/client';
+import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '@holdfast/engine/status';
+import { withBypass } from '@holdfast/router/config';
+import { isWildcard } from '@holdfast/router/options';
+import { publicHosts, type SmokeRequest } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
+import { smoke as smokeSchema } from '@holdfast/spec/schema';
 import { requireContextForNamespace } from './cluster-flags.ts';
-import { withBypass } from '../../router/src/router/config/maintenance-lines.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter } from './display/render-status.ts';

@@ -1,20 +1,15 @@
 /** `holdfast status` shows the health of every component, once or continuously. */
-import { EXIT_FAILED } from '../../base/src/errors.ts';
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { excerpt } from '../../base/src/excerpt.ts';
-import { sleep } from '../../base/src/sleep.ts';
-import type { AppClient } from '../../client/src/app-client.ts';
-import { connect } from '../../client/src/connect.ts';
-import { backupWarnings, targetFlags } from '../../client/src/problems.ts';
-import { schemaHint } from '../../client/src/schema-hint.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
+import { EXIT_FAILED, sleep, withTargetFlags } from '@holdfast/base';
+import { excerpt } from '@holdfast/base/text';
+import { backupWarnings, connect, targetFlags, type AppClient } from '@holdfast/client';
+import { schemaHint } from '@holdfast/client/operations';
+import { problemsOf, type AppStatus } from '@holdfast/engine/status';
+import { comparisonLines, isDiffering } from '@holdfast/mariadb-ha/status';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { failedCanaries, isMigrating, lockWaits, slowerStatements } from './display/database-causes.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, renderStatus } from './display/render-status.ts';
-import { comparisonLines, isDiffering } from '../../mariadb-ha/src/verify/comparison-text.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;

@@ -1,17 +1,16 @@
 /** `holdfast up` starts an application on this machine, or applies the file to one that is running. */
 import { basename, join } from 'node:path';
-import { EXIT_FAILED, messageOf, OperationError } from '../../base/src/errors.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
-import { withSmallHeap } from '../../base/src/small-heap.ts';
-import { unquoted } from '../../base/src/quoted-text.ts';
-import { LocalApp } from '../../machine/src/client/local-app.ts';
-import { describeProblems } from '../../client/src/problems.ts';
-import { schemaHint } from '../../client/src/schema-hint.ts';
-import type { NamedPhasePlan } from '../../engine/src/controller/plan.ts';
-import type { RunningApplication } from '../../machine/src/daemon/running-application.ts';
-import { AWAITS_RESTART } from '../../mariadb-ha/src/cluster/restart-order.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
-import { componentOfStep, describeStep } from '../../engine/src/platform/step.ts';
+import { EXIT_FAILED, messageOf, OperationError } from '@holdfast/base';
+import { withSmallHeap } from '@holdfast/base/processes';
+import { shellWord, unquoted } from '@holdfast/base/text';
+import { describeProblems } from '@holdfast/client';
+import { schemaHint } from '@holdfast/client/operations';
+import type { NamedPhasePlan } from '@holdfast/engine';
+import { componentOfStep, describeStep } from '@holdfast/engine/platform';
+import type { AppStatus, Status } from '@holdfast/engine/status';
+import { LocalApp } from '@holdfast/machine';
+import type { RunningApplication } from '@holdfast/machine/daemons';
+import { AWAITS_RESTART } from '@holdfast/mariadb-ha/status';
 import { settleBackup } from './backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { printBackupWarnings } from './display/backup-warnings.ts';
@@ -20,7 +19,6 @@ import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
 import { painter, type Paint } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
 import { followFirstStart } from './display/follow-first-start.ts';
 
 export interface UpOptions extends CommonOptions {
@@ -42,7 +40,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
   if (options.dryRun === true) return showPlan(call);
   if (options.detach === true) return detached(call);
   // The controller is two thirds of all modules, so `--detach` does not load it in this process as well.
-  const { runApplication } = await withSmallHeap(import('../../machine/src/daemon/running-application.ts'));
+  const { runApplication } = await withSmallHeap(import('@holdfast/machine/daemons'));
   const running = await runApplication(local.setup, { hasNewCode: options.restart === true });
   return running === undefined ? applyToRunning(call) : foreground(running, call);
 }
@@ -83,7 +81,7 @@ async function foreground(running: RunningApplication, call: UpCall): Promise<nu
   await running.end((text) => print(context, text, 'stderr'), context.hurried);
   const exit = await running.ended;
   if (exit.kind === 'removed')
-    throw (await import('../../machine/src/daemon/running-application.ts')).removedError(local.setup.folder);
+    throw (await import('@holdfast/machine/daemons')).removedError(local.setup.folder);
   if (exit.kind !== 'moved') return 0;
   print(context, `The application continues in ${exit.folder}.`, 'stderr');
   return up({ ...options, app: join(exit.folder, basename(local.setup.file)) }, context);

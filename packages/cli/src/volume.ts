@@ -1,9 +1,9 @@
 /** `holdfast volume import` and `export`. */
 import { resolve } from 'node:path';
-import { UserError } from '../../base/src/errors.ts';
-import { megabytes } from '../../base/src/format.ts';
-import { keepPrivate } from '../../machine/src/client/private-output.ts';
-import { exportVolume, importVolume } from '../../client/src/volumes/transfer.ts';
+import { UserError } from '@holdfast/base';
+import { megabytes } from '@holdfast/base/text';
+import { exportVolume, importVolume } from '@holdfast/client/operations';
+import { keepPrivate } from '@holdfast/machine';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';

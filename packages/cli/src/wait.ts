@@ -2,8 +2,8 @@
  * `holdfast wait` waits until an App is ready at its current generation. A Helm hook Job runs it too, so it needs
  * permission to get that one App only.
  */
-import { OperationError } from '../../base/src/errors.ts';
-import { waitForApp } from '../../kubernetes/src/client/wait.ts';
+import { OperationError } from '@holdfast/base';
+import { waitForApp } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

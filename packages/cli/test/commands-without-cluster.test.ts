@@ -5,8 +5,8 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { valueAt } from '../../base/src/raw-value.ts';
-import { AppFolder } from '../../machine/test/app-folder.ts';
+import { valueAt } from '@holdfast/base';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const SHOP = `name: shop
 services:

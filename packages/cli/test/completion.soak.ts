@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { program } from '../../testing/src/programs.ts';
+import { program } from '@holdfast/testing/programs';
 
 /** A typed line, and what Tab makes of it. The folder has only the files `notes.yaml` and `script`. */
 const CASES = {

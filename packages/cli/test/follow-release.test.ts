@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { statusOfApp } from '../../kubernetes/src/client/app-status.ts';
-import { isDecided } from '../../client/src/readiness.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { isDecided } from '@holdfast/client/operations';
+import type { AppStatus } from '@holdfast/engine/status';
+import { statusOfApp } from '@holdfast/kubernetes/drills';
 import { followRelease } from '../src/display/follow.ts';
 import { Progress } from '../src/display/progress.ts';
 

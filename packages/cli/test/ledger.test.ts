@@ -4,12 +4,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { eraseToken } from '../../ledger/src/erase-token.ts';
-import { connectLedger } from '../../client/src/connect.ts';
-import type { Ledger } from '../../ledger/src/client/ledger.ts';
-import { LedgerRefusedError } from '../../ledger/src/client/ledger-error.ts';
-import { clusterCheckpoints } from '../../kubernetes/src/platform/ledger-checkpoints.ts';
-import { fakeApi, json, refuse, type Answer, type FakeApi } from '../../kube/test/fake-api.ts';
+import { connectLedger } from '@holdfast/client';
+import { clusterCheckpoints } from '@holdfast/kubernetes/testing';
+import { LedgerRefusedError, type Ledger } from '@holdfast/ledger/client';
+import { eraseToken } from '@holdfast/ledger/service';
+import { fakeApi, json, refuse, type Answer, type FakeApi } from '@holdfast/kube/testing/fake-api';
 import { PLATFORMS } from '../src/platforms.ts';
 
 const TOKEN = 'unguessable';

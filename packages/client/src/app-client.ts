@@ -2,18 +2,23 @@
  * The interface through which programs operate a running application, wherever it runs. It takes plain values and
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
-import type { App } from '../../spec/src/model.ts';
-import type { MigrationSet } from '../../migrator/src/files/migration-set.ts';
-import type { Environment } from '../../base/src/environment.ts';
-import type { MetricsReport } from '../../base/src/metrics/merge.ts';
-import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../../engine/src/controller/control.ts';
-import type { DataStamp } from '../../mariadb-ha/src/server/data-stamp.ts';
-import type { LeaseStore } from '../../mariadb-ha/src/cluster/lease-store.ts';
-import type { CheckpointStore } from '../../ledger/src/checkpoint-store.ts';
-import type { Ledger } from '../../ledger/src/client/ledger.ts';
-import type { History, RestoreEvent } from '../../engine/src/platform/history.ts';
-import type { JobResult } from '../../engine/src/platform/job-status.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
+import type { Environment } from '@holdfast/base';
+import type { MetricsReport } from '@holdfast/base/metrics';
+import type {
+  ApplicationControl,
+  AppStatus,
+  History,
+  JobResult,
+  MetricsEndpoint,
+  RestoreEvent,
+  Status,
+} from '@holdfast/engine/status';
+import type { CheckpointStore } from '@holdfast/ledger/checkpoints';
+import type { Ledger } from '@holdfast/ledger/client';
+import type { LeaseStore } from '@holdfast/mariadb-ha/cluster';
+import type { DataStamp } from '@holdfast/mariadb-ha/server';
+import type { MigrationSet } from '@holdfast/migrator/files';
+import type { App } from '@holdfast/spec';
 import type { InstalledBackup } from './backup/backup-access.ts';
 import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';

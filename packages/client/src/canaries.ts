@@ -1,9 +1,6 @@
 /** Reads and steers an application's canaries. */
-import { OperationError, UserError } from '../../base/src/errors.ts';
-import { pollUntil } from '../../base/src/poll.ts';
-import type { ApplicationControl } from '../../engine/src/controller/control.ts';
-import type { RolloutStatus } from '../../engine/src/platform/rollout-status.ts';
-import type { RolloutRequest } from '../../engine/src/scaling/rollout-request.ts';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import type { ApplicationControl, RolloutRequest, RolloutStatus } from '@holdfast/engine/status';
 
 export type ServiceRollout = RolloutStatus & { readonly service: string };
 

@@ -34,7 +34,7 @@ export async function connectLedger(target: Target): Promise<LedgerAccess> {
     cluster: () => '',
   });
   if (url === '') return own();
-  const { Ledger } = await import('../../ledger/src/client/ledger.ts');
+  const { Ledger } = await import('@holdfast/ledger/client');
   return {
     connect: () => Promise.resolve(new Ledger({ url })),
     checkpoints: () => Promise.resolve(undefined),

@@ -1,5 +1,5 @@
-import type { App } from '../../spec/src/model.ts';
-import { notBackedUp, saveKeyAdvice, UNSAVED_KEY } from '../../backup/src/messages.ts';
+import { notBackedUp, saveKeyAdvice, UNSAVED_KEY } from '@holdfast/backup/status';
+import type { App } from '@holdfast/spec';
 
 /** The result of one `doctor` check. */
 export interface Finding {

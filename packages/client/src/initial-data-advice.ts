@@ -1,5 +1,5 @@
-import { initialDataOf } from '../../spec/src/initial-data.ts';
-import type { App } from '../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
+import { initialDataOf } from '@holdfast/spec/parse';
 
 /** Says what to run after an App was installed by a tool that cannot send the files of `database.initialData`. Pure. */
 export function initialDataAdvice(app: App): string[] {

@@ -1,7 +1,7 @@
 /** A port on this machine's loopback interface, for connections that are relayed elsewhere. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { messageOf, UserError } from '../../base/src/errors.ts';
+import { messageOf, UserError } from '@holdfast/base';
 
 /** Connects a client with its server, and resolves when either side has closed. */
 export type Relay = (socket: Socket, closed: AbortSignal) => Promise<void>;

@@ -1,8 +1,6 @@
 /** Turns maintenance on or off, and waits until that is in effect. */
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { OperationError } from '../../base/src/errors.ts';
-import { pollUntil } from '../../base/src/poll.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
+import { OperationError, pollUntil, withTargetFlags } from '@holdfast/base';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { AppClient, Target } from './app-client.ts';
 import { targetFlags } from './problems.ts';
 

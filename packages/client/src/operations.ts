@@ -2,7 +2,7 @@
  * The changes that both the command line and the dashboard offer. Each is one value with its command and its effect, so a button cannot
  * show one and do another.
  */
-import type { AppStatus } from '../../engine/src/controller/control.ts';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { AppClient, Target } from './app-client.ts';
 import type { ServiceRollout } from './canaries.ts';
 import type { Killed } from './database/activity.ts';

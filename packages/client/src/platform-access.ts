@@ -1,5 +1,5 @@
 /** What each platform implements for the operations, which know neither of them. */
-import type { App } from '../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import type { AppClient, Target } from './app-client.ts';
 import type { ShowProgress } from './backup/backup-access.ts';
 import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';

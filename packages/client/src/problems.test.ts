@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OUTAGE } from '../../engine/test/statuses.ts';
+import { OUTAGE } from '@holdfast/engine/testing/statuses';
 import { describeProblems } from './problems.ts';
 
 test('a failed deployment names the cause first, and the command for it', () => {

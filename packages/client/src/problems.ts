@@ -1,13 +1,15 @@
 /** Describes why an application is not ready. Pure. */
-import { shellWord } from '../../base/src/shell-command.ts';
-import { saveKeyAdvice, UNSAVED_KEY } from '../../backup/src/messages.ts';
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { timeText } from '../../base/src/format.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
-import { affectsReadiness, isFault } from '../../engine/src/controller/problems/order-problems.ts';
-import { problemText } from '../../engine/src/controller/problems/problem-text.ts';
-import { withoutAcknowledged } from '../../engine/src/controller/problems/standing-warnings.ts';
+import { saveKeyAdvice, UNSAVED_KEY } from '@holdfast/backup/status';
+import { withTargetFlags } from '@holdfast/base';
+import { shellWord, timeText } from '@holdfast/base/text';
+import {
+  affectsReadiness,
+  isFault,
+  problemsOf,
+  problemText,
+  withoutAcknowledged,
+  type AppStatus,
+} from '@holdfast/engine/status';
 import type { Target } from './app-client.ts';
 
 type ClusterFlags = Pick<Target, 'context' | 'namespace' | 'values'>;

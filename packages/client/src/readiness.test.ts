@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, service } from '../../engine/test/statuses.ts';
+import { HEALTHY, service } from '@holdfast/engine/testing/statuses';
 import { readinessOfParts, readinessOfRelease } from './readiness.ts';
 
 test('a release ticks a service only once the new instances have taken over', () => {

@@ -1,7 +1,11 @@
 /** Derives from a status how far each component and service is, and whether waiting longer makes sense. Pure. */
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import { componentsOf, isFailedState, type Component } from '../../engine/src/platform/components.ts';
-import type { ServiceStatus } from '../../engine/src/platform/status.ts';
+import {
+  componentsOf,
+  isFailedState,
+  type AppStatus,
+  type Component,
+  type ServiceStatus,
+} from '@holdfast/engine/status';
 
 export interface PartReadiness {
   readonly name: string;

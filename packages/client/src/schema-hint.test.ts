@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus } from '../../engine/src/platform/status.ts';
+import type { InstanceStatus } from '@holdfast/engine/status';
 import { schemaHint } from './schema-hint.ts';
 
 const dead: InstanceStatus = {

@@ -1,7 +1,7 @@
 /**
  * Recognises a service that fails because it creates its own tables, which its account may not do, and suggests a fix.
  */
-import type { AppStatus } from '../../engine/src/controller/control.ts';
+import type { AppStatus } from '@holdfast/engine/status';
 
 /** This many lines are searched, because a stack trace may follow the error. */
 const LINES = 2_000;

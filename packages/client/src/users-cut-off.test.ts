@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, Status } from '../../engine/src/platform/status.ts';
+import type { InstanceStatus, Status } from '@holdfast/engine/status';
 import { usersCutOff } from './users-cut-off.ts';
 
 function status(state: string | undefined, pinned: number, handsOver = false): Status {

@@ -1,5 +1,5 @@
 /** Finds users whose live session was cut off by a drain timeout, by comparing two statuses. Pure. */
-import type { Status } from '../../engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
 
 /**
  * Returns the user count of each instance whose drain timed out between the two statuses. Services with handoff are

@@ -1,20 +1,33 @@
 /** Reads and changes an application for the page, through the same `AppClient` as the commands. */
-import type { App } from '../../spec/src/model.ts';
-import { hasSeveralServers } from '../../mariadb/src/several-servers.ts';
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { messageOf, UserError } from '../../base/src/errors.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
-import type { AppClient, Target } from '../../client/src/app-client.ts';
-import { queriesOf, topOf, type Top } from '../../client/src/database/activity.ts';
-import { failoverOf, readLease } from '../../client/src/database/health.ts';
-import { withAlignedPositions } from '../../client/src/database/members.ts';
-import { planSwitchover } from '../../client/src/database/switchover.ts';
-import { WITH_CONTROLLER } from '../../client/src/log-order.ts';
-import { targetFlags } from '../../client/src/problems.ts';
-import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
-import { highestPercentiles, type History, type ServiceTraffic } from '../../engine/src/platform/history.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
-import type { Explanation } from '../../router/src/explain.ts';
+import { messageOf, UserError, withTargetFlags } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
+import {
+  connect,
+  platformOf,
+  targetFlags,
+  WITH_CONTROLLER,
+  type AppClient,
+  type Target,
+} from '@holdfast/client';
+import {
+  failoverOf,
+  planSwitchover,
+  queriesOf,
+  readLease,
+  topOf,
+  withAlignedPositions,
+  type Top,
+} from '@holdfast/client/database';
+import {
+  highestPercentiles,
+  problemsOf,
+  type History,
+  type ServiceTraffic,
+  type Status,
+} from '@holdfast/engine/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { Explanation } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
 import { LogFeeds, numbered } from './log-feeds.ts';
 import { matchesSearch, SHOWN_LINES } from './log-search.ts';
 import { type Proposal, proposeChange, proposeKill, proposeSwitchover } from './preview.ts';
@@ -22,7 +35,6 @@ import { queriesView } from './queries.ts';
 import { SharedPoll } from './shared-poll.ts';
 import { detailsOf, withFlags } from './snapshot-details.ts';
 import type { Action, LogSearch, NumberedLine, Preview, Queries, Series, Snapshot, Traffic } from './view.ts';
-import { connect, platformOf } from '../../client/src/connect.ts';
 
 /** The least time between two reads, in ms. */
 const REST = { status: 900, history: 4_000, definition: 5_000, queries: 4_000, top: 1_500 };

@@ -1,6 +1,6 @@
 /** Follows logs for as long as a page asks for them. Pages that show the same source share one reader. */
-import { logLineAsText } from '../../base/src/log.ts';
-import type { LogLine } from '../../client/src/app-client.ts';
+import { logLineAsText } from '@holdfast/base';
+import type { LogLine } from '@holdfast/client';
 import type { LogBatch, NumberedLine } from './view.ts';
 
 /** A reader stops when no page has asked for this many ms. */

@@ -1,19 +1,22 @@
 /** Says what an action would do, before it is done. Pure. */
-import type { App, Service } from '../../spec/src/model.ts';
-import { UserError } from '../../base/src/errors.ts';
-import { counted, duration } from '../../base/src/format.ts';
-import type { Top } from '../../client/src/database/activity.ts';
+import { UserError } from '@holdfast/base';
+import { counted, duration } from '@holdfast/base/text';
+import type { Top } from '@holdfast/client/database';
 import {
   canaryOperation,
   killOperation,
-  type Operation,
   restartOperation,
   scaleOperation,
   switchoverOperation,
-} from '../../client/src/operations.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import type { RolloutStatus } from '../../engine/src/platform/rollout-status.ts';
-import { requireService, requireWithinBounds } from '../../engine/src/scaling/override-checks.ts';
+  type Operation,
+} from '@holdfast/client/operations';
+import {
+  requireService,
+  requireWithinBounds,
+  type AppStatus,
+  type RolloutStatus,
+} from '@holdfast/engine/status';
+import type { App, Service } from '@holdfast/spec';
 import type { Action, Preview } from './view.ts';
 
 export interface Proposal extends Omit<Preview, 'command'> {

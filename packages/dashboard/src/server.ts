@@ -6,7 +6,7 @@ import { getRequestListener } from '@hono/node-server';
 import { Hono, type Context } from 'hono';
 import { getMimeType } from 'hono/utils/mime';
 import * as z from 'zod';
-import { errorCode, messageOf, UserError } from '../../base/src/errors.ts';
+import { errorCode, messageOf, UserError } from '@holdfast/base';
 import { Application, type ApplicationOptions } from './application.ts';
 import { loadAssets } from './assets.ts';
 import type { Assets } from './build-assets.ts';

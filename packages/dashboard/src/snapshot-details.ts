@@ -1,12 +1,10 @@
 /** Derives what the page shows beside the status, and points every recommended command at the application. Pure. */
-import type { App } from '../../spec/src/model.ts';
-import { restorableTimes, saveKeyAdvice, UNSAVED_KEY } from '../../backup/src/messages.ts';
-import { withTargetFlags } from '../../base/src/advice.ts';
-import { timeText } from '../../base/src/format.ts';
-import type { Problem, Symptom } from '../../engine/src/controller/problems/order-problems.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
-import { routedKey } from '../../router/src/explain.ts';
-import { stepLength } from '../../engine/src/scaling/canary/verdict.ts';
+import { restorableTimes, saveKeyAdvice, UNSAVED_KEY } from '@holdfast/backup/status';
+import { withTargetFlags } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { stepLength, type Problem, type Status, type Symptom } from '@holdfast/engine/status';
+import { routedKey } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
 import type { Snapshot } from './view.ts';
 
 /** @param app it is undefined while the file cannot be read */

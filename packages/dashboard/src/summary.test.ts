@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, OUTAGE, service } from '../../engine/test/statuses.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
-import { problemsOf } from '../../engine/src/controller/problems/find-problems.ts';
+import { problemsOf, type AppStatus } from '@holdfast/engine/status';
+import { HEALTHY, OUTAGE, service } from '@holdfast/engine/testing/statuses';
 import { overallState, withFoldedWaits } from './summary.ts';
 
 test('the header calls an outage one, and an application without working backups not ready', () => {

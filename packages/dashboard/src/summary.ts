@@ -1,5 +1,5 @@
 /** Condenses the problems for the page's header and its list. Pure. */
-import type { Problem } from '../../engine/src/controller/problems/order-problems.ts';
+import type { Problem } from '@holdfast/engine/status';
 import type { Snapshot } from './view.ts';
 
 /** The status's own state says whether a change is finished, which is `changing` in an outage and `ready` without backups. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../spec/src/parse.ts';
-import { BARE_STATUS, readyInstance } from '../../engine/test/sample-observations.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
+import { appFromData } from '@holdfast/spec/parse';
+import { BARE_STATUS, readyInstance } from '@holdfast/engine/testing/sample-observations';
 import { trafficOf } from './application.ts';
 import { proposeChange } from './preview.ts';
 

@@ -1,9 +1,7 @@
 /** What the dashboard's server sends to its page. */
-import type { Problem } from '../../engine/src/controller/problems/order-problems.ts';
-import type { FailoverReadiness } from '../../mariadb-ha/src/cluster/failover-readiness.ts';
-import type { QueryRanking, RankedQuery } from '../../mariadb/src/activity/query-ranking.ts';
-import type { TimelineEvent, Percentiles } from '../../engine/src/platform/history.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
+import type { Percentiles, Problem, Status, TimelineEvent } from '@holdfast/engine/status';
+import type { FailoverReadiness } from '@holdfast/mariadb-ha/status';
+import type { QueryRanking, RankedQuery } from '@holdfast/mariadb/activity';
 
 export interface Snapshot {
   /** When it was collected, in ms since the epoch. */

@@ -5,18 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { pollUntil } from '../../base/src/poll.ts';
-import { commandLine } from '../../cli/src/command-line.ts';
-import { targetOf, type CommandContext } from '../../cli/src/command.ts';
-import { connect } from '../../client/src/connect.ts';
-import { listenForControl, type ServedControl } from '../../machine/src/controller/control-server.ts';
+import { pollUntil } from '@holdfast/base';
+import { commandLine, PLATFORMS, targetOf, type CommandContext } from '@holdfast/cli/testing';
+import { connect } from '@holdfast/client';
+import { controlSocket, stateFolder } from '@holdfast/machine/drills';
+import {
+  leaseFolder,
+  listenForControl,
+  openStateFolder,
+  type ServedControl,
+} from '@holdfast/machine/testing';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
 import { Application } from '../src/application.ts';
 import type { Action } from '../src/view.ts';
-import { FileLeaseStore } from '../../mariadb-ha/src/cluster/file-lease-store.ts';
-import { openStateFolder } from '../../machine/src/platform/state/open-state-folder.ts';
-import { controlSocket, leaseFolder, stateFolder } from '../../machine/src/platform/state/state-folder.ts';
 import { CANARY, FakeApplication } from './fake-application.ts';
-import { PLATFORMS } from '../../cli/src/platforms.ts';
 
 const FILE = `name: shop
 services: { web: { run: 'true', instances: { min: 2, max: 6 }, rollout: {} } }

@@ -1,18 +1,19 @@
 /** An application that exists only in memory, for the states and sizes that are too costly to run. */
 import { once } from 'node:events';
-import { appFromData } from '../../spec/src/parse.ts';
-import type { AppClient, DatabaseClient, Target } from '../../client/src/app-client.ts';
-import type { ActivityAccess } from '../../client/src/database/activity.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
+import type { AppClient, DatabaseClient, PlatformAccess, Target } from '@holdfast/client';
+import type { ActivityAccess } from '@holdfast/client/database';
+import type {
+  AppStatus,
+  History,
+  InstanceStatus,
+  RolloutStatus,
+  ServiceStatus,
+} from '@holdfast/engine/status';
+import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
+import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
+import type { RankedQuery, ServerConnection } from '@holdfast/mariadb/activity';
+import { appFromData } from '@holdfast/spec/parse';
 import { serveDashboard, type Dashboard } from '../src/server.ts';
-import type { ServerConnection } from '../../mariadb/src/activity/connections.ts';
-import type { RankedQuery } from '../../mariadb/src/activity/query-ranking.ts';
-import { NO_LEASE } from '../../mariadb-ha/src/cluster/lease.ts';
-import type { ComparisonStatus } from '../../mariadb-ha/src/verify/comparison-status.ts';
-import type { History } from '../../engine/src/platform/history.ts';
-import type { RolloutStatus } from '../../engine/src/platform/rollout-status.ts';
-import type { InstanceStatus, ServiceStatus } from '../../engine/src/platform/status.ts';
-import type { PlatformAccess } from '../../client/src/platform-access.ts';
 
 const MINUTE = 60_000;
 

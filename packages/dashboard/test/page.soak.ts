@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { loadAssets } from '../src/assets.ts';
-import { until } from '../../testing/src/until.ts';
-import { openPage } from '../../testing/src/browser.ts';
-import { OUTAGE } from '../../engine/test/statuses.ts';
+import { until } from '@holdfast/testing/until';
+import { openPage } from '@holdfast/testing/browser';
+import { OUTAGE } from '@holdfast/engine/testing/statuses';
 import { assertAccessible, assertSound, findUser, show, VIEW_NAMES } from './browser.ts';
 import { CANARY, FakeApplication, MARKUP_STATEMENT } from './fake-application.ts';
 

@@ -1,5 +1,5 @@
 /** Runs `drill` as a user does, and reads what it says. */
-import type { AppFolder } from '../../machine/test/app-folder.ts';
+import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 /** What a drill says with `--json`. */
 export interface Drilled {

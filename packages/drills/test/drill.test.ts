@@ -1,10 +1,10 @@
 /** `drill` kills an instance under load, and reports whether users have noticed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AppFolder } from '../../machine/test/app-folder.ts';
-import { services } from '../../testing/src/services.ts';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { services } from '@holdfast/testing/services';
 import { drill } from './drill-command.ts';
-import { pidChanges } from '../../machine/test/running-services.ts';
+import { pidChanges } from '@holdfast/machine/testing/running-services';
 
 const APP = `name: shop
 testing: true

@@ -1,8 +1,8 @@
 /** One release with seeded traffic, which is sampled and judged every 2 s as the controller does. */
-import type { RolloutSteps } from '../../spec/src/model.ts';
-import { LATENCY_BOUNDS, total } from '../../base/src/latency-buckets.ts';
-import { seededRandom } from '../../base/src/seeded-random.ts';
-import { CLIENT_GROUPS } from '../../sessions/src/protocol/slot.ts';
+import { seededRandom } from '@holdfast/base';
+import { LATENCY_BOUNDS, total } from '@holdfast/base/metrics';
+import { CLIENT_GROUPS } from '@holdfast/sessions/protocol';
+import type { RolloutSteps } from '@holdfast/spec';
 import { isUnderWay, type Canary } from '../src/scaling/canary/canary.ts';
 import { compareVersions, SAMPLE_MS } from '../src/scaling/canary/compare.ts';
 import { NO_TRAFFIC, withSample, type TrafficSample } from '../src/scaling/canary/traffic.ts';

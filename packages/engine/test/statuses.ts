@@ -1,7 +1,7 @@
 /** Statuses for the tests of the code that explains them. */
 import * as fc from 'fast-check';
+import { tableWarnings } from '@holdfast/mariadb/tables';
 import type { AppStatus } from '../src/controller/control.ts';
-import { tableWarnings } from '../../mariadb/src/tables/table-safety.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../src/platform/status.ts';
 
 /** Each entry of `changes` is one instance, which is ready unless it says otherwise. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../spec/src/parse.ts';
-import { expandTemplate, templatesOf } from '../../spec/src/service-variables.ts';
+import { expandTemplate, templatesOf } from '@holdfast/spec';
+import { parseApp } from '@holdfast/spec/parse';
 import { initFile } from './init-file.ts';
 
 test("init chooses the form of DATABASE_URL that the project's driver reads", () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import type { App } from '@holdfast/spec';
+import { parseApp } from '@holdfast/spec/parse';
 import { initFile } from './init-file.ts';
-import { parseApp } from '../../spec/src/parse.ts';
-import type { App } from '../../spec/src/model.ts';
 import type { FolderFacts, PackageFacts } from './folder-facts.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const EMPTY: FolderFacts = { folderName: 'shop', files: [], subfolders: [], migrationFolders: [] };
 

@@ -2,7 +2,7 @@
  * Generates the first `holdfast.yaml` for a folder. The result is valid as it is, and also with every example enabled.
  * A `#` directly before a key marks an example, and `# ` marks a comment. No example contains a secret.
  */
-import { toYaml } from '../../base/src/yaml-output.ts';
+import { toYaml } from '@holdfast/base/yaml';
 import { databaseUrlFor } from './database-url.ts';
 import { recognise, toLabel, type AppGuess } from './recognise.ts';
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';

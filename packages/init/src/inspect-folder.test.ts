@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../base/src/errors.ts';
-import { inFolder, put } from '../../testing/src/temporary-folder.ts';
-import { loadApp } from '../../spec/src/load.ts';
-import { parseApp } from '../../spec/src/parse.ts';
+import { UserError } from '@holdfast/base';
+import { loadApp, parseApp } from '@holdfast/spec/parse';
+import { inFolder, put } from '@holdfast/testing/temporary-folder';
 import { initFile } from './init-file.ts';
 import { inspectFolder } from './inspect-folder.ts';
 

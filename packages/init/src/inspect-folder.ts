@@ -3,9 +3,8 @@ import type { Dirent } from 'node:fs';
 import { glob, readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { OperationError, UserError } from '../../base/src/errors.ts';
-import { fileText } from '../../base/src/file-text.ts';
-import { isMissing } from '../../base/src/files.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { fileText, isMissing } from '@holdfast/base/files';
 import type { FolderFacts, PackageFacts, ProgramFacts } from './folder-facts.ts';
 import { FRAMEWORK_FILES } from './recognise-framework.ts';
 

@@ -2,13 +2,13 @@
  * Guesses an application's structure from its folder, for `init`. Every name that it produces is valid in the schema,
  * whatever the folders and packages are called. Pure.
  */
-import { defaultDatabaseName } from '../../spec/src/validation/cross-field.ts';
-import { isFreeDatabaseName } from '../../mariadb/src/system-databases.ts';
-import { defined } from '../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
+import { defaultDatabaseName } from '@holdfast/spec/parse';
+import { COMPONENT_NAMES } from '@holdfast/spec/schema';
 import type { FolderFacts, ProgramFacts, ServiceGuess } from './folder-facts.ts';
 import { namesMariadb, recogniseFramework } from './recognise-framework.ts';
 import { hasEmbeddedScheduler, isScheduler } from './schedulers.ts';
-import { COMPONENT_NAMES } from '../../spec/src/schema/service-schema.ts';
 
 export interface AppGuess {
   readonly name: string;

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { locateImage } from '../../kubernetes/src/client/deploy/images/image-lookup.ts';
+import { locateImage } from '@holdfast/kubernetes/testing';
 
 const PROGRAM = join(import.meta.dirname, '../../../bin/holdfast.js');
 

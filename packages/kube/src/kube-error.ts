@@ -2,9 +2,7 @@
  * The two kinds of API failure that callers distinguish. With KubeApiError the server rejected the request. With
  * KubeUnreachable there was no usable response, so the outcome is unknown.
  */
-import { OperationError } from '../../base/src/errors.ts';
-import { parseJson } from '../../base/src/or-undefined.ts';
-import { isMap } from '../../base/src/raw-value.ts';
+import { isMap, OperationError, parseJson } from '@holdfast/base';
 import type { ResourceType } from './kube-object.ts';
 
 /** The fields of a `Status` object (meta/v1) that are used. */

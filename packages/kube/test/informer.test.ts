@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { eventually } from '../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { refuse, type FakeApi } from './fake-api.ts';
 import { WatchedConfigMaps, watching } from './watched-configmaps.ts';
 

@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeClient } from '../src/kube-client.ts';
-import {
-  alreadyExists,
-  isConflict,
-  isForbidden,
-  KubeApiError,
-  KubeUnreachable,
-} from '../src/kube-error.ts';
+import { alreadyExists, isConflict, isForbidden, KubeApiError, KubeUnreachable } from '../src/kube-error.ts';
 import { RESOURCE_TYPES } from '../src/kube-object.ts';
 import { configMap, fakeApi, json, listOf, refuse } from './fake-api.ts';
 

@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { inClusterConnection, type Environment } from '../src/config/connection.ts';
 import { kubeconfigConnection } from '../src/config/kubeconfig.ts';
 

@@ -3,7 +3,7 @@ import { test, type TestContext } from 'node:test';
 import { KubeClient } from '../src/kube-client.ts';
 import { lead, type WhileLeading } from '../src/election/leader-election.ts';
 import type { LeaseTimes } from '../src/election/lease.ts';
-import { eventually } from '../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { fakeApi, type FakeApi } from './fake-api.ts';
 import { FakeLeases } from './fake-leases.ts';
 

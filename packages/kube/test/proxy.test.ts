@@ -7,7 +7,7 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { KubeConnection } from '../src/config/connection.ts';
 import { KubeClient } from '../src/kube-client.ts';
-import { HOST_NAME, makeCertificate } from '../../testing/src/certificates.ts';
+import { HOST_NAME, makeCertificate } from '@holdfast/testing/certificates';
 import { fakeApi, json } from './fake-api.ts';
 
 const HOST = '127.0.0.1';

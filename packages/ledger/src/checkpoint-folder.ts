@@ -1,7 +1,7 @@
 /** Stores checkpoints as one file per log. Only one process at a time may write to the folder. */
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readIfThere, removeFile, replaceFile, syncFolder } from '../../base/src/files.ts';
+import { readIfThere, removeFile, replaceFile, syncFolder } from '@holdfast/base/files';
 import type { CheckpointStore } from './checkpoint-store.ts';
 
 const ENDING = '.checkpoint';

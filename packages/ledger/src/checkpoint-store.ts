@@ -1,7 +1,7 @@
 /**
  * The store for each log's last checkpoint, outside the database: a folder on a machine, or a ConfigMap on Kubernetes.
  */
-import { OperationError } from '../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 
 /** A change of one log's checkpoint. Undefined means that there is none. */
 export interface CheckpointChange {

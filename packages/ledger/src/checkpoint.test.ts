@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { openCheckpoint, openNote, signCheckpoint, signingKey, verifierKey } from './checkpoint.ts';
 
 /** The example from https://c2sp.org/signed-note, which another implementation signed. */

@@ -3,7 +3,7 @@
  * (https://c2sp.org/signed-note). Pure.
  */
 import { createPrivateKey, createPublicKey, hash, sign, verify, type KeyObject } from 'node:crypto';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 export interface Checkpoint {
   /** The log's identity, which is also the key's name. */

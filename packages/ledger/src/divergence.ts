@@ -1,6 +1,6 @@
 /** Describes a log whose state in the database does not extend what was signed. Pure. */
-import { OperationError } from '../../base/src/errors.ts';
-import { counted } from '../../base/src/format.ts';
+import { OperationError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
 
 export interface Divergence {
   readonly log: string;

@@ -1,7 +1,6 @@
 /** Reads the output of `ledger tail --json`, even if an editor or a shell has changed its encoding or line endings. */
 import type { TextDecoder } from 'node:util';
-import { textDecoder } from '../../base/src/file-text.ts';
-import { lines, LineTooLongError } from '../../base/src/lines.ts';
+import { lines, LineTooLongError, textDecoder } from '@holdfast/base/files';
 import type { Entry } from './entry.ts';
 import { MAX_PAYLOAD_BYTES } from './limits.ts';
 import type { LogCheck } from './log-check.ts';

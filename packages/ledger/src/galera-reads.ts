@@ -1,5 +1,5 @@
 /** Makes a connection's reads on Galera see everything that any server has already committed. */
-import { errorCode } from '../../base/src/errors.ts';
+import { errorCode } from '@holdfast/base';
 export const SYNCED_READS = 'SET SESSION wsrep_sync_wait = 1';
 
 /** A server built without Galera does not know the setting, and does not need it. */

@@ -10,8 +10,7 @@
  */
 import type { KeyObject } from 'node:crypto';
 import pLimit from 'p-limit';
-import { messageOf, OperationError } from '../../base/src/errors.ts';
-import { sleep } from '../../base/src/sleep.ts';
+import { messageOf, OperationError, sleep } from '@holdfast/base';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
 import { haltReason, LogChanged, type Divergence } from './divergence.ts';

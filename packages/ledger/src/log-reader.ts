@@ -3,8 +3,8 @@
  * changes.
  */
 import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { erase } from '../../mariadb/src/erasure.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { entryTable, erase, headTable, itemTable, nodeTable } from '@holdfast/mariadb/tables';
 import { isWithoutGalera, SYNCED_READS } from './galera-reads.ts';
 import { LogChanged } from './divergence.ts';
 import { hasItsPayload } from './entry-form.ts';
@@ -20,7 +20,6 @@ import {
 import { ProofMaker } from './merkle/proofs.ts';
 import { nodeHash } from './merkle/tree-hash.ts';
 import { SyncedReads, type LogSize } from './synced-reads.ts';
-import { entryTable, headTable, itemTable, nodeTable } from '../../mariadb/src/ledger-tables.ts';
 
 const CONNECTIONS = 4;
 const WAITING = 1_000;

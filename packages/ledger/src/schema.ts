@@ -6,8 +6,8 @@
  * force a sync.
  */
 import type { Connection } from 'mysql2/promise';
+import { entryTable, headTable, itemTable, nodeTable, sequencerTable } from '@holdfast/mariadb/tables';
 import { MAX_KEY_LENGTH, MAX_LOG_NAME_LENGTH } from './limits.ts';
-import { entryTable, headTable, itemTable, nodeTable, sequencerTable } from '../../mariadb/src/ledger-tables.ts';
 
 const log = `log VARCHAR(${MAX_LOG_NAME_LENGTH}) CHARACTER SET ascii COLLATE ascii_bin NOT NULL`;
 

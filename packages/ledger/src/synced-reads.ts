@@ -4,7 +4,7 @@
  * row of its own, which syncs everything before it, and only then responds.
  */
 import type { Pool, PoolConnection, RowDataPacket } from 'mysql2/promise';
-import { sequencerTable } from '../../mariadb/src/ledger-tables.ts';
+import { sequencerTable } from '@holdfast/mariadb/tables';
 
 /** The query timeout, after which the server counts as unavailable, in ms. */
 const READ_TIMEOUT = 10_000;

@@ -1,11 +1,11 @@
 /** A drill in which clients append over HTTP and in transactions, and others read, while faults are injected. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { itemTable } from '@holdfast/mariadb/tables';
 import type { Entry, Receipt } from '../src/entry.ts';
-import { itemTable } from '../../mariadb/src/ledger-tables.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { randomFrom } from '../../testing/src/random.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { randomFrom } from '@holdfast/testing/random';
 import { History } from './history.ts';
 import type { LedgerProcesses } from './ledger-processes.ts';
 

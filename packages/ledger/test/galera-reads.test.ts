@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { entryTable } from '../../mariadb/src/ledger-tables.ts';
-import { startGalera } from '../../migrator/test/galera.ts';
-import { eventually } from '../../router/test/haproxy.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { entryTable } from '@holdfast/mariadb/tables';
+import { startGalera } from '@holdfast/migrator/testing/galera';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 test('an acknowledged entry is readable through a lagging server', async () => {

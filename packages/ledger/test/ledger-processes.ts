@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Ledger } from '../src/client/ledger.ts';
 import { eraseToken } from '../src/erase-token.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { keepLog } from '../../testing/src/kept-logs.ts';
-import { freePort } from '../../testing/src/free-port.ts';
-import { program } from '../../testing/src/programs.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
+import { freePort } from '@holdfast/testing/free-port';
+import { program } from '@holdfast/testing/programs';
 
 const TOKEN = 'a token of this test alone';
 export const SEED = Buffer.alloc(32, 3).toString('base64url');

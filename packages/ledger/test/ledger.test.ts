@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { countOf } from '../../migrator/test/counts.ts';
-import { startCuttingProxy, type CuttingProxy } from '../../migrator/test/cutting-proxy.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { countOf } from '@holdfast/migrator/testing/counts';
+import { startCuttingProxy, type CuttingProxy } from '@holdfast/migrator/testing/cutting-proxy';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { runDrill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 

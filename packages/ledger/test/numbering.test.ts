@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { pollUntil } from '../../base/src/poll.ts';
-import { sleep } from '../../base/src/sleep.ts';
+import { pollUntil, sleep } from '@holdfast/base';
+import { entryTable, itemTable, ledgerTables, sequencerTable } from '@holdfast/mariadb/tables';
 import type { Entry } from '../src/entry.ts';
 import { LogReader } from '../src/log-reader.ts';
 import { makeTables } from '../src/schema.ts';
@@ -13,10 +13,9 @@ import type { AppendOutcome, PendingAppend } from '../src/sequencer/append-queue
 import { BatchWriter, LeaseLost, type BatchInput } from '../src/sequencer/batch.ts';
 import { isLocked, LedgerSession, type Statements } from '../src/sequencer/ledger-session.ts';
 import { takeLease } from '../src/sequencer/lease.ts';
-import { entryTable, itemTable, ledgerTables, sequencerTable } from '../../mariadb/src/ledger-tables.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
-import { slowDisk } from '../../testing/src/slow-disk.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
+import { slowDisk } from '@holdfast/testing/slow-disk';
 import { History } from './history.ts';
 
 const LOG = 'orders';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { countOf } from '../../migrator/test/counts.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
-import { OwnDisk } from '../../testing/src/own-disk.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { countOf } from '@holdfast/migrator/testing/counts';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
+import { OwnDisk } from '@holdfast/testing/own-disk';
+import { soak } from '@holdfast/testing/soak';
 import { runDrill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 

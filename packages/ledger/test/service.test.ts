@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { AWAIT_SUBMISSION, entryTable, headTable, itemTable, sequencerTable } from '@holdfast/mariadb/tables';
 import {
   LedgerConflictError,
   LedgerRefusedError,
@@ -18,18 +19,11 @@ import {
   type Ledger,
   type NewEntry,
 } from '../src/client/index.ts';
-import {
-  AWAIT_SUBMISSION,
-  entryTable,
-  headTable,
-  itemTable,
-  sequencerTable,
-} from '../../mariadb/src/ledger-tables.ts';
 import { TOKEN_HEADER } from '../src/service/forward.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { freePort } from '../../testing/src/free-port.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { freePort } from '@holdfast/testing/free-port';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
+import { soak } from '@holdfast/testing/soak';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 describe('the ledger', () => {

@@ -7,17 +7,13 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { TAG_VARIABLE } from '../../base/src/process-identity.ts';
+import { TAG_VARIABLE } from '@holdfast/base/processes';
+import type { Status } from '@holdfast/engine/status';
 import { controlClient } from '../src/client/control-client.ts';
-import {
-  controlSocket,
-  stateFolder,
-  type StateFolder,
-} from '../src/platform/state/state-folder.ts';
-import type { Status } from '../../engine/src/platform/status.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { keepLog } from '../../testing/src/kept-logs.ts';
-import { program } from '../../testing/src/programs.ts';
+import { controlSocket, stateFolder, type StateFolder } from '../src/platform/state/state-folder.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
+import { program } from '@holdfast/testing/programs';
 
 /** A command that runs longer than this is killed, and the test fails, in ms. */
 export const VERB_TIMEOUT_MS = 60_000;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { AppFolder } from './app-folder.ts';
-import { services } from '../../testing/src/services.ts';
-import { ask, Load } from '../../router/test/load.ts';
+import { services } from '@holdfast/testing/services';
+import { ask, Load } from '@holdfast/router/testing/load';
 import { callAll, type Counted } from './running-app.ts';
 
 const counter = JSON.stringify(services.counter);

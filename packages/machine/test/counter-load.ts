@@ -1,7 +1,7 @@
 /** Users of the counting service who each send one request after another, with a record of every response. */
 import { Agent } from 'node:http';
-import { askAs } from '../../router/test/load.ts';
-import { LoadLoop } from '../../testing/src/load-loop.ts';
+import { askAs } from '@holdfast/router/testing/load';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 export interface Call {
   readonly user: string;

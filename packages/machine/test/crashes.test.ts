@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import type { Explanation } from '../../router/src/explain.ts';
+import type { Explanation } from '@holdfast/router/tables';
 import { AppFolder, killNow } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { services } from '../../testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { breaks, CounterLoad } from './counter-load.ts';
 import { instanceOf, statusWhen } from './running-services.ts';
 

@@ -2,11 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { adminUser, migratorUser } from '../../mariadb/src/accounts.ts';
-import { connectionUrl } from '../../mariadb/src/connection-url.ts';
-import { isPausedByCopy } from '../../mariadb/src/server-error.ts';
-import type { MemberStatus } from '../../engine/src/platform/status.ts';
-import { until } from '../../testing/src/command.ts';
+import type { MemberStatus } from '@holdfast/engine/status';
+import { adminUser, connectionUrl, isPausedByCopy, migratorUser } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
 import type { AppFolder } from './app-folder.ts';
 
 export async function membersOf(app: AppFolder): Promise<readonly MemberStatus[]> {

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { controlSocket } from '../src/platform/state/state-folder.ts';
-import { askAs } from '../../router/test/load.ts';
+import { askAs } from '@holdfast/router/testing/load';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { quoted, services } from '../../testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { quoted, services } from '@holdfast/testing/services';
 import { instanceOf, pidChanges, serviceOf, statusWhen } from './running-services.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 
 const withService = (run: string, start = '10s'): string => `name: shop
 services:

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { rotatedLog, sizeOf } from '../src/platform/processes/log-file.ts';
-import { ask } from '../../router/test/load.ts';
+import { ask } from '@holdfast/router/testing/load';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { services } from '../../testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 
 const CHATTY = `name: chatty
 services:

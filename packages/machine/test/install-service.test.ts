@@ -9,13 +9,13 @@ import { existsSync } from 'node:fs';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { splitWords } from '../../init/src/compose/shell-words.ts';
+import { splitWords } from '@holdfast/init/testing';
 import { callAll } from './running-app.ts';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { copyOfProgram } from '../../testing/src/released.ts';
-import { services } from '../../testing/src/services.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { copyOfProgram } from '@holdfast/testing/released';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 
 const FILE = `name: shop
 services:

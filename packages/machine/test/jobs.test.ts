@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readIfThere } from '../../base/src/files.ts';
-import { sleep } from '../../base/src/sleep.ts';
-import type { JobResult, JobStatus } from '../../engine/src/platform/job-status.ts';
+import { sleep } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import type { JobResult, JobStatus } from '@holdfast/engine/status';
 import { JobFiles } from '../src/platform/jobs/job-files.ts';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { services } from '../../testing/src/services.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
+import { soak } from '@holdfast/testing/soak';
 import { statusWhen } from './running-services.ts';
 
 /** It notes each start, waits for the file `verdict`, and exits with its content. */

@@ -8,11 +8,11 @@ import { readdir } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { randomFrom } from '../../testing/src/random.ts';
-import { services } from '../../testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { randomFrom } from '@holdfast/testing/random';
+import { services } from '@holdfast/testing/services';
 import { callAll, connectToDatabase, Watch } from './running-app.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 
 const rounds = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 1);
 const random = randomFrom(Number(process.env['HOLDFAST_SEED'] ?? 1));

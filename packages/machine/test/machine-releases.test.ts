@@ -1,7 +1,7 @@
 /** Releases on a simulated machine, whose controller is killed after each of its steps in turn. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import { SimulatedMachine, type Code } from './simulated-machine.ts';
 
 const app = parseApp(

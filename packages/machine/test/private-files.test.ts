@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
-import { ask } from '../../router/test/load.ts';
+import { ask } from '@holdfast/router/testing/load';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 
 const SERVER = `const { createServer } = require('node:http');
 const { readFile } = require('node:fs');

@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { adminUser } from '../../mariadb/src/accounts.ts';
+import { adminUser } from '@holdfast/mariadb';
 import type { AppFolder } from './app-folder.ts';
-import { askAs } from '../../router/test/load.ts';
-import { LoadLoop } from '../../testing/src/load-loop.ts';
+import { askAs } from '@holdfast/router/testing/load';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 /** What `counter` answers. */
 export interface Counted {

@@ -1,9 +1,9 @@
 /** Shared helpers of the service tests: small application files, and waiting for a status. */
+import type { InstanceStatus, ServiceStatus, Status } from '@holdfast/engine/status';
 import { controlClient, NotRunning } from '../src/client/control-client.ts';
 import { controlSocket } from '../src/platform/state/state-folder.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../../engine/src/platform/status.ts';
 import type { AppFolder } from './app-folder.ts';
-import { Looks } from '../../testing/src/looks.ts';
+import { Looks } from '@holdfast/testing/looks';
 
 /** The longest time without a new owner table. A handoff publishes dozens of tables, and each counts as progress. */
 const STEP_TIMEOUT_MS = 30_000;

@@ -1,13 +1,18 @@
 /** A machine in memory for the real controller. Its instances run whatever code is in the folder when they start. */
 import assert from 'node:assert/strict';
-import type { App } from '../../spec/src/model.ts';
+import {
+  versionSplits,
+  type ControllerState,
+  type InstanceObservation,
+  type MachineStep,
+  type Platform,
+  type ResolvedApp,
+  type RoutedServer,
+} from '@holdfast/engine/platform';
+import type { AppStatus } from '@holdfast/engine/status';
+import type { VersionSplit } from '@holdfast/router/config';
+import type { App } from '@holdfast/spec';
 import { Controller } from '../src/controller/controller.ts';
-import type { InstanceObservation, RoutedServer } from '../../engine/src/platform/observation.ts';
-import type { ControllerState, Platform, ResolvedApp } from '../../engine/src/platform/platform.ts';
-import type { MachineStep } from '../../engine/src/platform/step.ts';
-import { versionSplits } from '../../engine/src/release/serving.ts';
-import type { VersionSplit } from '../../router/src/router/config/router-spec.ts';
-import type { AppStatus } from '../../engine/src/controller/control.ts';
 
 /** `failing` code responds with 500, `crashing` code does not start as a worker, and `unmigrated` code has a migration that fails. */
 export type Code = 'old' | 'good' | 'failing' | 'crashing' | 'unmigrated';

@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { AppFolder } from './app-folder.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { services } from '../../testing/src/services.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { services } from '@holdfast/testing/services';
 import { instanceOf, statusWhen } from './running-services.ts';
 
 const WORKER = `process.on('SIGTERM', () => {

@@ -6,13 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions, connectionUrl } from '../../mariadb/src/connection-url.ts';
-import { syncTablePrivileges } from '../../mariadb/src/sync-table-privileges.ts';
+import { connectionOptions, connectionUrl, syncTablePrivileges } from '@holdfast/mariadb';
 import { accountsDigest, type AccountFiles } from '../src/agent/account-files.ts';
 import { agentStateSchema, type AgentState } from '../src/agent/agent-state.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { databaseAnswers } from './mariadb.ts';
-import { startVerb, until, type Verb } from '../../testing/src/command.ts';
+import { startVerb, until, type Verb } from '@holdfast/testing/command';
 
 const never = new AbortController().signal;
 const accounts = {

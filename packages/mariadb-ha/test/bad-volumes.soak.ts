@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { assertKept } from './kept-writes.ts';
 import { ALL, blocked, rolesOf } from './roles.ts';
 import { underWrites } from './under-writes.ts';

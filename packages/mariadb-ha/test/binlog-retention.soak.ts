@@ -4,13 +4,13 @@ import { statSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ServerSession } from '../../mariadb/src/server/server-session.ts';
+import { ServerSession } from '@holdfast/mariadb/server';
 import { volumeOf } from '../src/server/volume.ts';
 import { binlogsIn } from '../src/storage/disk-watch.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { whileDown } from './volumes.ts';
 
 const MIB = 1_048_576;

@@ -1,10 +1,10 @@
 /** Helpers for tests that change a database's topology. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../mariadb/src/several-servers.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /** Starts all servers, with the table that clients write to. */
 export async function begin(database: ReplicatedDatabase): Promise<void> {

@@ -1,17 +1,19 @@
 /** The checksums of rows and definitions, on a real server: the smallest change is found, and ranges cover each row once. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { checksumOf, COMPARING_SESSION, rangesOf } from '../../mariadb/src/compare/checksums.ts';
-import type { ComparedTable } from '../../mariadb/src/compare/compared-table.ts';
-import { describeRange } from '../../mariadb/src/compare/key-range.ts';
 import {
+  checksumOf,
+  COMPARING_SESSION,
+  describeRange,
   describeTable,
   differingObjects,
   listTables,
   objectDefinitions,
+  rangesOf,
   tableDefinition,
-} from '../../mariadb/src/compare/read-objects.ts';
-import { ServerSession } from '../../mariadb/src/server/server-session.ts';
+  type ComparedTable,
+} from '@holdfast/mariadb/compare';
+import { ServerSession } from '@holdfast/mariadb/server';
 import { startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 
 let server: TestServer;

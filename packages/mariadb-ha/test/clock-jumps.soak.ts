@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { requireProgram } from '../../base/src/programs.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /** These are in seconds. A month is longer than servers keep their binary logs. */
 const HOUR = 3_600;

@@ -1,4 +1,4 @@
-import type { DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 
 /** Variables that tuning guides and the instructions of common applications set, with typical values other than the defaults. */
 export const COMMONLY_TUNED: DatabaseSettings = Object.fromEntries(

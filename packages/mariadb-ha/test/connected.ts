@@ -1,6 +1,6 @@
 /** Opens a connection to one member's server, which may exit at any moment. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { ReplicatedDatabase } from './replicated.ts';
 
 export async function connected(

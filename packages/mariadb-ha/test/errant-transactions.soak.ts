@@ -11,7 +11,7 @@ import { begin, deafenReplicas, endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /** Resolves with the file once the member replicates again and reports it. */
 async function reported(database: ReplicatedDatabase, id: string): Promise<string> {

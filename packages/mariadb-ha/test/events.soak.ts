@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asMigrator, begin, changed, endAgent } from './by-topology.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { ReplicatedDatabase } from './replicated.ts';
 import { assertEventsRunOnPrimary, createEvents, rowsAt } from './scheduled-events.ts';
 

@@ -15,7 +15,7 @@ import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
 import { keepsWrites, keepsWritesThrough, type WorkUnderWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import type { Writers } from './writers.ts';
 
 /** Longer than the lease lasts without a renewal, in ms. */

@@ -5,13 +5,13 @@ import { mkdtempDisposable, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
+import { requireProgram } from '@holdfast/base/processes';
 import { evictionTimeout, evsTimeouts } from '../src/galera/options.ts';
-import { requireProgram } from '../../base/src/programs.ts';
 import { asMigrator, begin } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const { PATH = '' } = process.env;
 

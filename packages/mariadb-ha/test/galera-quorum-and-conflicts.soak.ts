@@ -1,13 +1,13 @@
 /** Galera's user-visible problems are reported correctly, and the cluster recovers from each by itself. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorNumber } from '../../mariadb/src/server-error.ts';
+import { errorNumber } from '@holdfast/mariadb';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { rolesOf } from './roles.ts';
 import { keepsWrites, keepsWritesThrough, type WorkUnderWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const CLUSTER = { isGalera: true } as const;
 const DEADLOCK = 1213;

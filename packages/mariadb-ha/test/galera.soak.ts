@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { endAgent } from './by-topology.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWritesThrough, underWrites, type WorkUnderWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const CLUSTER = { isGalera: true } as const;
 const BROKEN = fileURLToPath(new URL('variants/any-data.ts', import.meta.url));

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import { requestComparison } from '../../client/src/database/verify.ts';
+import { requestComparison } from '@holdfast/client/testing';
+import { errorNumber } from '@holdfast/mariadb';
 import { agentStateSchema, type AgentState } from '../src/agent/agent-state.ts';
-import { errorNumber } from '../../mariadb/src/server-error.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { inTime, until } from '../../testing/src/command.ts';
+import { inTime, until } from '@holdfast/testing/command';
 
 const TOO_MANY_CONNECTIONS = 1040;
 /** Lower than the usual limit, so that it is reached quickly. */

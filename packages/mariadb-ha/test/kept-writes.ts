@@ -1,9 +1,9 @@
 /** Compares the outcomes that clients saw with the rows in the database. */
 import assert from 'node:assert/strict';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import type { Write } from './writers.ts';
 
 /** Returns a message for each contradiction between a write history and a server's rows. */

@@ -9,14 +9,18 @@ import { constants, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { accountsSql, adminUser, type DatabaseAccounts } from '../../mariadb/src/accounts.ts';
-import { connectionUrl } from '../../mariadb/src/connection-url.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import {
+  accountsSql,
+  adminUser,
+  connectionUrl,
+  probeDatabase,
+  type DatabaseAccounts,
+} from '@holdfast/mariadb';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../src/server/data-folder.ts';
-import { probeDatabase } from '../../mariadb/src/probe.ts';
-import { requireProgram } from '../../base/src/programs.ts';
 import { serverConfig, type ServerConfig } from '../src/server/server-config.ts';
-import { keepLog } from '../../testing/src/kept-logs.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { keepLog } from '@holdfast/testing/kept-logs';
+import { freePort } from '@holdfast/testing/free-port';
 
 export interface TestServer {
   /** The server's own folder. */

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import { LedgerProcesses } from '../../ledger/test/ledger-processes.ts';
+import { LedgerProcesses } from '@holdfast/ledger/testing/ledger-processes';
 import { asMigrator, begin } from './by-topology.ts';
 import { spreadConnections, valueOf } from './clients/spread-connections.ts';
 import { WriteAddress } from './clients/write-address.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { assertEventsRunOnPrimary, createEvents } from './scheduled-events.ts';

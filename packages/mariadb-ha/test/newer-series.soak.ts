@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { programVersion } from '../../mariadb/src/server/server-version.ts';
-import { requireProgram } from '../../base/src/programs.ts';
-import { passWith } from '../../testing/src/other-programs.ts';
-import { newerMariadb, secondMariadb } from '../../testing/src/second-mariadb.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import { programVersion } from '@holdfast/mariadb/server';
+import { passWith } from '@holdfast/testing/other-programs';
+import { newerMariadb, secondMariadb } from '@holdfast/testing/second-mariadb';
 
 const { server, tools } = await newerMariadb();
 const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };

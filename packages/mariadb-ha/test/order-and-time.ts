@@ -1,9 +1,9 @@
 /** Checks the section "Order and time" of docs/guides/database.md against a running application. */
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { connectionOptions } from '@holdfast/mariadb';
 import { openPool } from '../../../examples/community/shared/database.ts';
 import { readOwnWrites } from '../../../examples/community/shared/replicas.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
 
 export interface Addresses {
   readonly writes: string;

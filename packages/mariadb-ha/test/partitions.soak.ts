@@ -10,7 +10,7 @@ import { Machines } from './machines.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /**
  * A former Galera writer whose commits hang is killed while it becomes read-only. The next fault would then overlap

@@ -1,7 +1,7 @@
 /** The addresses of a test database's members, and each member's view of the others. */
 import { join } from 'node:path';
 import type { MemberSettings } from '../src/cluster/member-settings.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import type { Machines } from './machines.ts';
 
 /** How the agents differ from the defaults. */

@@ -1,7 +1,7 @@
 /** A primary, and a replica that receives its writes but applies nothing until it is told to. */
 
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 
 export interface ReplicatedServers {

@@ -4,16 +4,15 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { SeveralServers } from '../../mariadb/src/several-servers.ts';
-import { connectionUrl } from '../../mariadb/src/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
+import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
+import { connectionUrl, GROUP_CERTIFICATE, makeGroupCertificate } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { FileLeaseStore } from '../src/cluster/file-lease-store.ts';
 import type { DatabaseLease } from '../src/cluster/lease.ts';
 import type { MemberState } from '../src/cluster/member.ts';
-import { isAlive, type ProcessIdentity } from '../../base/src/process-identity.ts';
-import { keepLog } from '../../testing/src/kept-logs.ts';
+import { keepLog } from '@holdfast/testing/kept-logs';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
-import { startVerb, until, type Verb } from '../../testing/src/command.ts';
+import { startVerb, until, type Verb } from '@holdfast/testing/command';
 
 const RESTART_AFTER = 500;
 const SERVICE = 'holdfast-service-app';

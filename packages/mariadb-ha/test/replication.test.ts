@@ -7,15 +7,14 @@ import { readFile, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { LogReader, makeTables } from '@holdfast/ledger/testing';
+import { connectionOptions } from '@holdfast/mariadb';
 import { serverPaths } from '../src/server/server-config.ts';
 import { binlogsIn } from '../src/storage/disk-watch.ts';
-import { LogReader } from '../../ledger/src/log-reader.ts';
-import { makeTables } from '../../ledger/src/schema.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 import { assertOnlyInnodb } from './unsafe-engines.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /** Each server has its own accounts, whose privileges follow its tables. */
 async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** Waits for the states of three members that the tests of storage faults start from or expect. */
 import type { DatabaseLease } from '../src/cluster/lease.ts';
 import { mayDiffer } from '../src/verify/comparison-record.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { redundant } from './volumes.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
-import { soak } from '../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 import { asMigrator, begin } from './by-topology.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { standbyIsDonor } from './roles.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { asMigrator } from './by-topology.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 

@@ -4,15 +4,14 @@ import { mkdir, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
-import { nameRefusal, refusedSettings } from '../../spec/src/validation/refused-settings.ts';
-import { UserError } from '../../base/src/errors.ts';
-import { withTemporaryServer } from '../../mariadb/src/server/temporary-server.ts';
-import { checkSettings } from '../../mariadb/src/settings/check-settings.ts';
-import { needsRestart } from '../../mariadb/src/settings/restart-settings.ts';
-import { setVariables } from '../../mariadb/src/settings/set-variables.ts';
+import { UserError } from '@holdfast/base';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { withTemporaryServer } from '@holdfast/mariadb/server';
+import { checkSettings } from '@holdfast/mariadb/settings';
+import { needsRestart, setVariables } from '@holdfast/mariadb/testing';
+import { nameRefusal, refusedSettings } from '@holdfast/spec/testing';
 import { COMMONLY_TUNED } from './commonly-tuned.ts';
-import { ALL_SERIES, InstalledMariadb } from '../../testing/src/installed-mariadb.ts';
+import { ALL_SERIES, InstalledMariadb } from '@holdfast/testing/installed-mariadb';
 
 /** The variables that have a global value, and can be set in some way. */
 const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed, VARIABLE_TYPE AS type

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { begin } from './by-topology.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { Writers } from './writers.ts';
 
 test('the primary becomes a single server after a crash, with every acknowledged write', async () => {

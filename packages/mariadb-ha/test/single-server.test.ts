@@ -6,15 +6,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../base/src/errors.ts';
-import { localHosts } from '../../mariadb/src/accounts.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { ledgerTables } from '../../mariadb/src/ledger-tables.ts';
+import { OperationError } from '@holdfast/base';
+import { makeTables } from '@holdfast/ledger/testing';
+import {
+  connectionOptions,
+  localHosts,
+  probeDatabase,
+  SYNC_TABLE_PRIVILEGES,
+  tablePrivilegesSql,
+} from '@holdfast/mariadb';
+import { ledgerTables } from '@holdfast/mariadb/tables';
 import { initialiseDataFolder } from '../src/server/data-folder.ts';
-import { probeDatabase } from '../../mariadb/src/probe.ts';
-import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../../mariadb/src/table-privileges.ts';
-import { makeTables } from '../../ledger/src/schema.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { databaseAnswers, startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 import { assertOrderAndTime } from './order-and-time.ts';
 

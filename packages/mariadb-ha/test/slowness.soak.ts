@@ -8,7 +8,7 @@ import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { rolesOf, standbyIsDonor } from './roles.ts';
 import { keepsWrites, keepsWritesThrough, underWrites } from './under-writes.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { redundant, spoilVolume, whileDown } from './volumes.ts';
 
 for (const [topology, differences] of [

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { ServerSession } from '@holdfast/mariadb/server';
 import { guardDonor } from '../src/galera/hung-donor.ts';
 import type { MemberServer } from '../src/cluster/member.ts';
-import { ServerSession } from '../../mariadb/src/server/server-session.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };
 const TIMEOUT = 60_000;

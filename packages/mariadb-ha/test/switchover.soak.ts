@@ -8,14 +8,14 @@ import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { asMigrator, begin } from './by-topology.ts';
 import { AddressClients, MONEY } from './clients/clients.ts';
 import { contradictionsOf } from './clients/history.ts';
 import { WriteAddress } from './clients/write-address.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const TIMES = Number(process.env['HOLDFAST_SWITCHOVERS'] ?? 10);
 const VARIANT = fileURLToPath(new URL('variants/hand-over-at-once.ts', import.meta.url));

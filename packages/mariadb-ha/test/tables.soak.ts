@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { runMigrations } from '@holdfast/migrator';
+import type { MigrationSet } from '@holdfast/migrator/files';
 import { comparisonStatus } from '../src/verify/comparison-record.ts';
-import type { MigrationSet } from '../../migrator/src/files/migration-set.ts';
-import { runMigrations } from '../../migrator/src/run/run.ts';
-import { setOf } from '../../migrator/test/support.ts';
+import { setOf } from '@holdfast/migrator/testing/support';
 import { changed, endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const ADMIN = 'holdfast';
 

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { begin, changed, endAgent } from './by-topology.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
-import { randomFrom, type Random } from '../../testing/src/random.ts';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { ReplicatedDatabase } from './replicated.ts';
 import { Writers } from './writers.ts';
 

@@ -1,6 +1,6 @@
 /** Tries the ways to create a table that is not InnoDB, on a database with several servers. */
 import assert from 'node:assert/strict';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 

@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { isAlive, type ProcessIdentity } from '../../base/src/process-identity.ts';
+import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 export const VOLUME_FAULTS = ['empty', 'older', 'foreign', 'corrupt', 'corrupt table'] as const;
 export type VolumeFault = (typeof VOLUME_FAULTS)[number];

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { failoverReadiness } from '../src/cluster/failover-readiness.ts';
 import { connected } from './connected.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 /** Much longer than a write waits before the primary continues alone, in seconds. */
 const WAITS = 8;

@@ -4,12 +4,12 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { DatabaseLease } from '../src/cluster/lease.ts';
-import { inTime } from '../../testing/src/command.ts';
+import { inTime } from '@holdfast/testing/command';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { LoadLoop } from '../../testing/src/load-loop.ts';
-import { WriteLog, type Write as LoggedWrite } from '../../mariadb/test/write-log.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
+import { WriteLog, type Write as LoggedWrite } from '@holdfast/mariadb/testing/write-log';
 
 interface Target {
   readonly server: string;

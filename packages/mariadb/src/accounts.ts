@@ -5,8 +5,8 @@
  */
 
 import { createHash } from 'node:crypto';
+import { shortDigest } from '@holdfast/base';
 import type { DeclaredAccount } from './options.ts';
-import { shortDigest } from '../../base/src/digest.ts';
 import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 
 /** A login with its password in clear text. */

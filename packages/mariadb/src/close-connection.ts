@@ -1,6 +1,6 @@
 /** Closes a database connection without hanging. */
 import type { Connection } from 'mysql2/promise';
-import { sleep } from '../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 
 /** How long to wait for the server to close the connection, in ms. */
 const CLOSE_TIMEOUT = 1_000;

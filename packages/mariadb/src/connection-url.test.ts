@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { UserError } from '@holdfast/base';
 import { connectionOptions, connectionUrl, parseConnectionUrl, redacted } from './connection-url.ts';
-import { UserError } from '../../base/src/errors.ts';
 
 const text = fc.string({ unit: 'grapheme' });
 const target = fc.record(

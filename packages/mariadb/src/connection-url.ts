@@ -5,8 +5,8 @@
  */
 
 import type { ConnectionOptions, SslOptions } from 'mysql2';
-import { hostAndPort, socketHost } from '../../base/src/host-and-port.ts';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { hostAndPort, socketHost } from '@holdfast/base/network';
 import { tlsModeOf, type TlsMode } from './tls-parameters.ts';
 
 export interface ConnectionTarget {

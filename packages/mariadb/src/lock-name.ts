@@ -1,5 +1,5 @@
 /** Builds the name of a database's migration lock. Pure. */
-import { sha256 } from '../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
 
 /** MariaDB's maximum lock name length, in characters. */
 const longestName = 64;

@@ -1,5 +1,5 @@
 /** A Galera donor rejects schema changes at the end of a clone or base backup, before they have done anything. */
-import { pollUntil } from '../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
 import { isPausedByCopy } from './server-error.ts';
 
 /** This outlasts a pause, because a donor that pauses for more than 15 s is restarted. */

@@ -4,8 +4,7 @@
  */
 
 import { createConnection, type Connection } from 'mysql2/promise';
-import { defined } from '../../base/src/defined.ts';
-import type { LimitUse } from '../../base/src/limit-use.ts';
+import { defined, type LimitUse } from '@holdfast/base';
 import { skipCausalReads } from './causal-reads.ts';
 import { connectionOptions } from './connection-url.ts';
 import { errorNumber } from './server-error.ts';

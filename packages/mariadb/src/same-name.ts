@@ -1,4 +1,4 @@
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /**
  * Rejects a change of `database.name`. The data stays under its original name, so a new name would show an empty

@@ -1,6 +1,6 @@
 /** Classifies query errors. An error from the server has a number, and a lost connection has none. */
-import { messageOf } from '../../base/src/errors.ts';
-import { quoted } from '../../base/src/quoted-text.ts';
+import { messageOf } from '@holdfast/base';
+import { quoted } from '@holdfast/base/text';
 
 /** Returns MariaDB's error number, or undefined if the error did not come from the server. */
 export function errorNumber(error: unknown): number | undefined {

@@ -4,7 +4,7 @@
  * the data volume, which may hang.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { isMissing } from '../../base/src/files.ts';
+import { isMissing } from '@holdfast/base/files';
 
 /** Returns the file's text, or undefined when it does not exist. */
 export function readSmallFile(path: string): string | undefined {

@@ -2,7 +2,7 @@
  * Reads what a database URL's parameters say about TLS. The URL is written for the services' driver, and every driver
  * has its own spelling. Whatever is unclear counts as the safer choice. Pure.
  */
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /** `required` encrypts the connection, and `verified` also verifies the server's identity. */
 export type TlsMode = 'required' | 'verified';

@@ -3,8 +3,7 @@
  * `waitForDatabase` is the simplest such wait.
  */
 
-import { OperationError } from '../../base/src/errors.ts';
-import { sleepOrThrow } from '../../base/src/sleep.ts';
+import { OperationError, sleepOrThrow } from '@holdfast/base';
 import { redacted } from './connection-url.ts';
 import { probeDatabase } from './probe.ts';
 

@@ -2,8 +2,7 @@
  * The report that a migration Job leaves for the controller: file counts and the names of contract files, or why it has failed, as one JSON
  * object in the container's termination message. Pure.
  */
-import { parseJson } from '../../base/src/or-undefined.ts';
-import { valueAt } from '../../base/src/raw-value.ts';
+import { parseJson, valueAt } from '@holdfast/base';
 import type { MigrationReport } from './run/run.ts';
 
 export interface JobReport {

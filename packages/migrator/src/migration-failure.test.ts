@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperationError } from '../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { MigrationFailure, MigrationRefused, isPermanentFailure } from './migration-failure.ts';
 import type { MigrationFile, Statement } from './files/migration-set.ts';
 

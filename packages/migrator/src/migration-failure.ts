@@ -1,8 +1,8 @@
 /** The errors that stop a migration run, with their location in the file. */
 
-import { messageOf, OperationError, UserError } from '../../base/src/errors.ts';
-import { quoted } from '../../base/src/quoted-text.ts';
-import { quotingMessageOf, errorNumber } from '../../mariadb/src/server-error.ts';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
+import { quoted } from '@holdfast/base/text';
+import { errorNumber, quotingMessageOf } from '@holdfast/mariadb';
 import { leadingWords } from './sql/allowed-statement.ts';
 import type { MigrationFile, Statement } from './files/migration-set.ts';
 

@@ -3,7 +3,7 @@
  * for foreign objects, so a read-only account is enough.
  */
 
-import { OperationError } from '../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { connect, disconnect, reasonOf } from './connection/connect.ts';
 import { Journal } from './journal/journal.ts';
 import { holderElsewhere } from './locks/lease.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { readSession, restoreSession } from './connection/connect.ts';
 import { Journal } from './journal/journal.ts';
 import { holdLocks } from './locks/hold-locks.ts';

@@ -1,6 +1,6 @@
 /** Checks that a database has the schema that its migration history produces. It only reads. */
 
-import { OperationError, UserError } from '../../base/src/errors.ts';
+import { OperationError, UserError } from '@holdfast/base';
 import { brokenViews } from './schema/broken-views.ts';
 import { clockTimes } from './shadow/clock-times.ts';
 import { readSession, reasonOf } from './connection/connect.ts';

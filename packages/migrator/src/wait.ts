@@ -4,8 +4,8 @@
  * is enough.
  */
 
-import { OperationError, UserError } from '../../base/src/errors.ts';
-import { waitUntil, type ReportWait } from '../../mariadb/src/wait.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { waitUntil, type ReportWait } from '@holdfast/mariadb';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationSet } from './files/migration-set.ts';
 import { migrationStatus, type MigrationStatus } from './migration-status.ts';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { readMigrations } from '../src/files/source.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { countOf, seeded } from './counts.ts';
 import { endRun, endRuns, folderOf, remove } from './kill-rig.ts';
 import { withDatabase, withFilledDatabase, type TestDatabase } from './support.ts';

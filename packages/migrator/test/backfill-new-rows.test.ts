@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { MigrationSet } from '../src/files/migration-set.ts';
 import type { MigrationProgress } from '../src/progress.ts';
 import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type ResultSetHeader } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
 import { migrationStatus } from '../src/migration-status.ts';
 import type { MigrationProgress } from '../src/progress.ts';

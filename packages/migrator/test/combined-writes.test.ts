@@ -3,17 +3,12 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { begin, commit, writeAtOnce } from '../src/journal/combined-writes.ts';
 import { Journal } from '../src/journal/journal.ts';
-import {
-  MigrationLeaseLost,
-  prepareLease,
-  takeLease,
-  type HeldLease,
-} from '../src/locks/lease.ts';
+import { MigrationLeaseLost, prepareLease, takeLease, type HeldLease } from '../src/locks/lease.ts';
 import type { RowKey } from '../src/journal/journal-row.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { setOf } from './support.ts';
 
 let server: TestServer;

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { startVerb, until, type Verb } from '../../testing/src/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { startVerb, until, type Verb } from '@holdfast/testing/command';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 
 const members = { 'V1__members.sql': 'CREATE TABLE member (id INT PRIMARY KEY);' };
 const set = {

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { OperationError } from '../../base/src/errors.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { OperationError } from '@holdfast/base';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';
 import { seeded } from './counts.ts';
 import { startCuttingProxy, type CuttingProxy } from './cutting-proxy.ts';

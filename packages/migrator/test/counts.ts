@@ -3,7 +3,7 @@
  * through environment variables and gets progress reports.
  */
 
-import { randomFrom } from '../../testing/src/random.ts';
+import { randomFrom } from '@holdfast/testing/random';
 
 /** Returns the count from the variable HOLDFAST_`name`, or else `sample`. */
 export function countOf(name: string, sample: number): number {

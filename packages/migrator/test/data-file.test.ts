@@ -5,8 +5,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startVerb } from '../../testing/src/command.ts';
-import { startMariadb, testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { startVerb } from '@holdfast/testing/command';
+import { startMariadb, testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 import { countOf } from './counts.ts';
 import { withFilledDatabase } from './support.ts';
 

@@ -11,7 +11,7 @@ import { after, before, test } from 'node:test';
 import { MigrationFailure } from '../src/migration-failure.ts';
 import type { MigrationSet } from '../src/files/migration-set.ts';
 import { migrationStatus } from '../src/migration-status.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { diskObstacle, mountSmallDisk, type SmallDisk } from './small-disk.ts';
 import { setOf, withFilledDatabase, type TestDatabase } from './support.ts';
 

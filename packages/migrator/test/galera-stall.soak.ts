@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { lintMigrations } from '../src/lint/lint-migrations.ts';
 import { runMigrations } from '../src/run/run.ts';
 import { startGalera, type GaleraCluster } from './galera.ts';

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import type { MigrationSet } from '../src/files/migration-set.ts';
 import type { MigrationProgress } from '../src/progress.ts';
 import { recordStatements } from '../src/record/record-statements.ts';
 import { runMigrations } from '../src/run/run.ts';
 import { readMigrations } from '../src/files/source.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { allOrNone } from './all-or-none.ts';
 import { mixedFiles, mixedStatements, requireMixedOnce } from './counting-set.ts';
 import { countOf, seeded, tellCount } from './counts.ts';

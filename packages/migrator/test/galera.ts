@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions, connectionUrl } from '../../mariadb/src/connection-url.ts';
-import { requireProgram } from '../../base/src/programs.ts';
-import { freePort } from '../../testing/src/free-port.ts';
-import { startMariadb, testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import { connectionOptions, connectionUrl } from '@holdfast/mariadb';
+import { freePort } from '@holdfast/testing/free-port';
+import { startMariadb, testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 
 export interface GaleraCluster extends AsyncDisposable {
   /** URLs of the application's database for the migrator, one for each node. */

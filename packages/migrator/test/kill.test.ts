@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readMigrations } from '../src/files/source.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { mixedFiles, requireMixedOnce } from './counting-set.ts';
 import { countOf, seeded } from './counts.ts';
 import { startCuttingProxy, type CuttingProxy } from './cutting-proxy.ts';

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { lintMigrations, type LintReport } from '../src/lint/lint-migrations.ts';
 import { parseRecording } from '../src/lint/recording.ts';
-import { startVerb, until } from '../../testing/src/command.ts';
+import { startVerb, until } from '@holdfast/testing/command';
 import { lintFolder } from './lint-folder.ts';
 import { isMariadb11, setOf, sharedServer, withDatabase } from './support.ts';
 

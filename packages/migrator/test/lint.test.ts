@@ -13,7 +13,7 @@ import type { Parameter, RecordedStatement } from '../src/lint/recording.ts';
 import { standaloneSettings } from '../src/lint/lint-input.ts';
 import type { MigrationStep } from '../src/shadow/dry-run.ts';
 import { startShadow, type ShadowServer } from '../src/shadow/shadow-server.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
 import { isMariadb11, setOf } from './support.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { randomFrom } from '../../testing/src/random.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { randomFrom } from '@holdfast/testing/random';
 import { Killed, migrateCarelessly } from './careless-migrator.ts';
 import { countingFiles, countingStatements, requireAppliedOnce } from './counting-set.ts';
 import { setOf, sharedServer, withDatabase, type TestDatabase } from './support.ts';

@@ -1,8 +1,8 @@
 /** A server that can copy a table online does so, and a copy that would block writes is still refused. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { passWith } from '../../testing/src/other-programs.ts';
-import { newerMariadb, secondMariadb } from '../../testing/src/second-mariadb.ts';
+import { passWith } from '@holdfast/testing/other-programs';
+import { newerMariadb, secondMariadb } from '@holdfast/testing/second-mariadb';
 
 const { server, tools } = await newerMariadb();
 

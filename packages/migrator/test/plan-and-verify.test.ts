@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
-import { startVerb } from '../../testing/src/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { startVerb } from '@holdfast/testing/command';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 
 let server: TestServer;
 let folder: string;

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { lintMigrations } from '../src/lint/lint-migrations.ts';
 import type { StatementRecording } from '../src/lint/recording.ts';
 import { parameterValue, readCorpus, type CorpusChange } from './corpus/corpus.ts';

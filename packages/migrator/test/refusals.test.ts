@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { OperationError } from '../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { MigrationFailure } from '../src/migration-failure.ts';
 import { migrationStatus } from '../src/migration-status.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperationError } from '../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { migrationStatus } from '../src/migration-status.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { setOf, sharedServer, withDatabase, withFilledDatabase } from './support.ts';
 
 const server = await sharedServer();

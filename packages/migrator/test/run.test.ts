@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../base/src/errors.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { connectionOptions, lockName } from '@holdfast/mariadb';
 import { schemaFingerprint } from '../src/schema/fingerprint.ts';
-import { lockName } from '../../mariadb/src/lock-name.ts';
 import { MigrationFailure, MigrationRefused } from '../src/migration-failure.ts';
 import { migrationStatus } from '../src/migration-status.ts';
 import type { MigrationProgress } from '../src/progress.ts';

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { readSession } from '../src/connection/connect.ts';
 import { readLiveSettings } from '../src/shadow/live-settings.ts';
 import { dryRun, type DryRun } from '../src/shadow/dry-run.ts';
 import { startShadow } from '../src/shadow/shadow-server.ts';
-import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 import { migrationHistory } from '../../../bench/migration-history.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer } from './support.ts';

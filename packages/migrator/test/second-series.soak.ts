@@ -5,8 +5,8 @@
 
 import { readdir } from 'node:fs/promises';
 import { test } from 'node:test';
-import { passWith } from '../../testing/src/other-programs.ts';
-import { secondMariadb, secondSeries } from '../../testing/src/second-mariadb.ts';
+import { passWith } from '@holdfast/testing/other-programs';
+import { secondMariadb, secondSeries } from '@holdfast/testing/second-mariadb';
 import { countOf } from './counts.ts';
 
 test(`the migration guarantees hold on MariaDB ${secondSeries}`, async (context) => {

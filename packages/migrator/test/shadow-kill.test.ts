@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readMigrations } from '../src/files/source.ts';
-import { until } from '../../testing/src/command.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { until } from '@holdfast/testing/command';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';
 import { withFilledDatabase } from './support.ts';
 

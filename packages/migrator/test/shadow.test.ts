@@ -8,7 +8,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import { MigrationRefused } from '../src/migration-failure.ts';
 import type { MigrationProgress } from '../src/progress.ts';
 import { verifySchema } from '../src/verify.ts';
-import { startMariadb, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { isMariadb11, setOf, withDatabase } from './support.ts';
 
 let server: TestServer;

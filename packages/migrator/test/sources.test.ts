@@ -12,10 +12,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { splitStatements } from '../src/sql/statements.ts';
 import { decodeText } from '../src/files/text.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 
 let server: TestServer;
 let admin: Connection;

@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { readSchema } from '../src/schema/fingerprint.ts';
 import { readGrants } from '../src/schema/hidden-objects.ts';
 import { dumpSchema } from '../src/shadow/schema-dump.ts';
-import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 
 const server = await sharedServer(testAccounts, ['--sql-mode=ANSI_QUOTES,STRICT_TRANS_TABLES']);
 const shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };

@@ -4,21 +4,17 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { requireProgram } from '../../base/src/programs.ts';
-import { programVersion } from '../../mariadb/src/server/server-version.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import { connectionOptions } from '@holdfast/mariadb';
+import { programVersion } from '@holdfast/mariadb/server';
 import type { MigrationSet } from '../src/files/migration-set.ts';
 import type { MigrationProgress } from '../src/progress.ts';
 import type { ReleasePhase } from '../src/release-phase.ts';
 import { runMigrations, type MigrationReport } from '../src/run/run.ts';
 import type { ShadowSettings } from '../src/shadow/perform-dry-run.ts';
 import { parseMigrations } from '../src/files/source.ts';
-import {
-  prepareForeignObjects,
-  readObjectNames,
-  writeForeignObjects,
-} from '../src/adopt/foreign-objects.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { prepareForeignObjects, readObjectNames, writeForeignObjects } from '../src/adopt/foreign-objects.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 
 /** Starts a server that all tests of the calling file share. */
 export async function sharedServer(...args: Parameters<typeof startMariadb>): Promise<TestServer> {

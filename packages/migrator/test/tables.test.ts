@@ -2,14 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
-import { tablesIn, tablesQuery } from '../../mariadb/src/tables/read-tables.ts';
-import { storedTables } from '../../mariadb/src/tables/stored-tables.ts';
-import { definedTable } from '../../mariadb/src/tables/table-safety.ts';
+import { definedTable, storedTables, tablesIn, tablesQuery } from '@holdfast/mariadb/tables';
 import { readSchema } from '../src/schema/fingerprint.ts';
 import { lintMigrations } from '../src/lint/lint-migrations.ts';
 import { describeProgress } from '../src/progress.ts';
 import { verifySchema } from '../src/verify.ts';
-import { startVerb } from '../../testing/src/command.ts';
+import { startVerb } from '@holdfast/testing/command';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';
 

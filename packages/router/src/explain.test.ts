@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slotOf, type UserKey } from '@holdfast/sessions/protocol';
 import { explainKey, routedKey, statefulServiceOf } from './explain.ts';
-import { slotOf } from '../../sessions/src/protocol/slot.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
 
 const table = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
 

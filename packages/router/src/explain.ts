@@ -2,13 +2,11 @@
  * Explains why a user is routed to an instance. The owner table names an owner, and a sticky session overrides it while
  * the session is in use.
  */
-import { defined } from '../../base/src/defined.ts';
-import { UserError } from '../../base/src/errors.ts';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
-import { duration } from '../../base/src/format.ts';
+import { defined, UserError } from '@holdfast/base';
+import { duration } from '@holdfast/base/text';
+import { slotOf, type UserKey } from '@holdfast/sessions/protocol';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
-import { slotOf } from '../../sessions/src/protocol/slot.ts';
 import { movesOf, type SlotMove, type TableChange } from './table-history.ts';
 import { whatIf, type WhatIf } from './what-if.ts';
 

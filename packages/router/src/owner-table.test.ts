@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { inSoak } from '../../testing/src/soak.ts';
-import { OperationError } from '../../base/src/errors.ts';
-import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { OperationError } from '@holdfast/base';
+import { slotOf, SLOTS } from '@holdfast/sessions/protocol';
+import { inSoak } from '@holdfast/testing/soak';
 import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf, type OwnerTable } from './owner-table.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';

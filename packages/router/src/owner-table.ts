@@ -5,10 +5,9 @@
  */
 import { endianness } from 'node:os';
 import * as z from 'zod';
-import { defined } from '../../base/src/defined.ts';
-import { OperationError } from '../../base/src/errors.ts';
+import { defined, OperationError } from '@holdfast/base';
+import { slotOf, SLOTS } from '@holdfast/sessions/protocol';
 import type { TableKind } from './options.ts';
-import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './slot-range.ts';
 
 /** The value of a slot without an owner. */

@@ -1,5 +1,5 @@
 /** The meaning of keys such as `/login` and `blog.example/`, which routes, redirects and rate limits share. Pure. */
-import { byCode } from '../../base/src/format.ts';
+import { byCode } from '@holdfast/base/text';
 import type { RequestMatch } from './options.ts';
 
 /** Splits a key into its host and its path. */

@@ -3,9 +3,9 @@
  * lost. A packed record takes a few kilobytes. Pure.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { changedRanges, NOBODY, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { eachCommonRange, type SlotRange } from './slot-range.ts';
 
 export interface SlotMoves {

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Member } from '../../sessions/src/protocol/handoff-table.ts';
+import { SLOTS, type Member } from '@holdfast/sessions/protocol';
 import type { ReplicatedTable } from './handoff/replicated-table.ts';
 import { nextChange } from './handoff/next-change.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import {
   latestLoss,
   movesOf,
@@ -18,7 +17,7 @@ import {
 import { maglevTable } from './tables/maglev.ts';
 import { equallyWeighted, type MakeTable } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 function scenes(
   counts: readonly number[],

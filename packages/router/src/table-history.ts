@@ -4,8 +4,7 @@
  * its totals, and the newer ones also say which slots moved, so that one slot's last moves can be shown.
  */
 import * as z from 'zod';
-import { defined } from '../../base/src/defined.ts';
-import { orUndefined } from '../../base/src/or-undefined.ts';
+import { defined, orUndefined } from '@holdfast/base';
 import { ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import {
   flowsOf,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { slotsOfShare } from '../../sessions/src/protocol/slot.ts';
+import { slotsOfShare } from '@holdfast/sessions/protocol';
 import { slotCounts } from './owner-table.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';

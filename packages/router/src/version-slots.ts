@@ -2,7 +2,7 @@
  * Divides an owner table between two versions of a service. The canary has the slots below a boundary, which only rises,
  * so its share does not depend on the number of instances, and no user goes back. Pure.
  */
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import {
   chooseMove,
   evenShares,

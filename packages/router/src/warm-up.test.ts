@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { movedSlots, slotCounts, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
 import { WARM, warmingMembers, type WarmUpCandidate } from './warm-up.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const WARMUP = 60_000;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import type { ReplicatedTable } from './handoff/replicated-table.ts';
 import { tableFromDraft, draftOf } from './handoff/table-draft.ts';
 import { movedSlots, ownerOfSlot, slotCounts } from './owner-table.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { makeTable } from './tables/make-table.ts';
 import { equallyWeighted } from './tables/member.ts';
 import { whatIf } from './what-if.ts';

@@ -2,9 +2,9 @@
  * Predicts what would happen to one user, and to all others, if instances were added or removed. It builds the next
  * table exactly as the controller would. Pure.
  */
-import { UserError } from '../../base/src/errors.ts';
-import { counted } from '../../base/src/format.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { tableAfterHandoff, unownedTable } from './handoff/after-handoff.ts';
 import { BATCH_LIMITS } from './handoff/batch-size.ts';
 import type { Participant } from './handoff/handoff-state.ts';

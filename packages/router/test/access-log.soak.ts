@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createConnection } from 'node:net';
 import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import type { StatefulSpec } from '../src/router/config/router-spec.ts';
 import { readCounters } from '../src/router/runtime/traffic-counters.ts';
 import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';

@@ -6,8 +6,8 @@ import { makeAccountKey } from '../src/router/acme/account-key.ts';
 import { orderCertificate, RateLimited } from '../src/router/acme/order-certificate.ts';
 import { suggestedRenewal } from '../src/router/acme/renewal-information.ts';
 import { isOrderDue } from '../src/router/acme/renewal.ts';
-import { serve } from '../../backup/test/stores/loopback.ts';
-import { makeCertificate } from '../../testing/src/certificates.ts';
+import { serve } from '@holdfast/backup/testing/stores/loopback';
+import { makeCertificate } from '@holdfast/testing/certificates';
 
 const { signal } = new AbortController();
 const HOUR = 3_600_000;

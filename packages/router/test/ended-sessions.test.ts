@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import type { UserKey } from '@holdfast/sessions/protocol';
 import type { BackendSpec } from '../src/router/config/router-spec.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';

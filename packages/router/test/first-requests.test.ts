@@ -1,7 +1,7 @@
 /** A real HAProxy treats a browser's parallel first requests as one user, and explains why it rejects a key. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import type { UserKey } from '@holdfast/sessions/protocol';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';
 import { HOST, TestInstance, TestRouter } from './haproxy.ts';

@@ -12,17 +12,17 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
 import { haproxyArguments, haproxyConfig } from '../src/router/config/haproxy-config.ts';
 import { HaproxyRouter } from '../src/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../src/owner-table.ts';
 import { routeMap } from '../src/router/config/route-map.ts';
 import { changesFile, mapFile, ownerMap } from '../src/router/config/router-maps.ts';
 import type { RouterSpec } from '../src/router/config/router-spec.ts';
-import { RuntimeSocket } from '../../base/src/haproxy/runtime-socket.ts';
 import { RouterFiles } from '../src/router/router-files.ts';
-import { keepLog } from '../../testing/src/kept-logs.ts';
-import { Looks } from '../../testing/src/looks.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { keepLog } from '@holdfast/testing/kept-logs';
+import { Looks } from '@holdfast/testing/looks';
+import { freePort } from '@holdfast/testing/free-port';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */

@@ -5,9 +5,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { slotOf, SLOTS } from '@holdfast/sessions/protocol';
 import { stickTableKey } from '../src/router/config/haproxy-backend.ts';
-import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { eventually, haproxyBinary, HOST } from './haproxy.ts';
 import { ask, asHeader } from './load.ts';
 

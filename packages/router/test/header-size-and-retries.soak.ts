@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { parseApp } from '../../spec/src/parse.ts';
-import { routerSpec } from '../../machine/src/platform/routing/router-spec.ts';
+import { routerSpec } from '@holdfast/machine/testing';
+import { parseApp } from '@holdfast/spec/parse';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { ringTable } from '../src/tables/ring.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { HOST, TestRouter } from './haproxy.ts';
 import { askAs } from './load.ts';
 

@@ -5,29 +5,21 @@ import { Agent } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseApp } from '../../spec/src/parse.ts';
+import { answeredScenario, defaultScenario } from '@holdfast/drills/testing';
+import { sendSmokeRequest } from '@holdfast/engine/status';
+import { routerSpec } from '@holdfast/machine/testing';
+import { slotOf } from '@holdfast/sessions/protocol';
+import { parseApp } from '@holdfast/spec/parse';
 import { matches } from '../src/request-match.ts';
-import { defaultScenario } from '../../drills/src/load/scenario/default-scenario.ts';
-import { answeredScenario } from '../../drills/src/load/working-steps.ts';
-import { routerSpec } from '../../machine/src/platform/routing/router-spec.ts';
-import { sendSmokeRequest } from '../../engine/src/platform/smoke-request.ts';
-import { slotOf } from '../../sessions/src/protocol/slot.ts';
 import { ownerOfSlot } from '../src/owner-table.ts';
 import { renewCertificate } from '../src/router/router-changes.ts';
 import { RouterFiles } from '../src/router/router-files.ts';
 import { SharedStickTables } from '../src/router/runtime/shared-stick-tables.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';
-import { makeCertificate, shownCertificate } from '../../testing/src/certificates.ts';
-import { freePort } from '../../testing/src/free-port.ts';
-import {
-  eventually,
-  HOST,
-  isHaproxyAtLeast,
-  TestInstance,
-  TestRouter,
-  type Layout,
-} from './haproxy.ts';
+import { makeCertificate, shownCertificate } from '@holdfast/testing/certificates';
+import { freePort } from '@holdfast/testing/free-port';
+import { eventually, HOST, isHaproxyAtLeast, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 import { ask, type Answer, type Ask } from './load.ts';
 
 const app = parseApp(

@@ -13,12 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
-import { DECODING_SCRIPT_LINE } from '../../sessions/src/protocol/percent-decoding.ts';
-import { slotOf, SLOTS } from '../../sessions/src/protocol/slot.ts';
-import { keyLines, userKeyOf } from '../../sessions/src/protocol/user-key.ts';
+import { DECODING_SCRIPT_LINE, keyLines, slotOf, SLOTS, type UserKey } from '@holdfast/sessions/protocol';
+import { userKeyOf } from '@holdfast/sessions/testing';
 import { RouterFiles } from '../src/router/router-files.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { eventually, haproxyBinary, HOST } from './haproxy.ts';
 import { ask, type Answer } from './load.ts';
 

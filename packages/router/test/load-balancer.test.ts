@@ -5,7 +5,7 @@ import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { CLOSE_ON_SHUTDOWN_LINE, SHUTDOWN_COMMAND } from '../src/router/config/router-shutdown.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import type { ConfigChange, Layout } from './haproxy.ts';
 import { HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ask } from './load.ts';

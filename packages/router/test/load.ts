@@ -2,8 +2,8 @@
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { HOST } from './haproxy.ts';
-import { think } from '../../testing/src/think.ts';
-import { LoadLoop } from '../../testing/src/load-loop.ts';
+import { think } from '@holdfast/testing/think';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 export interface Answer {
   readonly status: number;

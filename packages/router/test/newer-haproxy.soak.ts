@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { passWith } from '../../testing/src/other-programs.ts';
-import { debian13 } from '../../testing/src/second-mariadb.ts';
+import { passWith } from '@holdfast/testing/other-programs';
+import { debian13 } from '@holdfast/testing/second-mariadb';
 
 const FILES = ['keys', 'hash', 'hosts', 'large-headers', 'ended-sessions', 'driver', 'stateful', 'tls'];
 

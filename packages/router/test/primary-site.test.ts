@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { HOST_NAME, makeCertificate } from '../../testing/src/certificates.ts';
+import { HOST_NAME, makeCertificate } from '@holdfast/testing/certificates';
 import { HOST, TestRouter } from './haproxy.ts';
 import { ask } from './load.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { HaproxyRouter } from '../src/router/runtime/haproxy-router.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from '../src/owner-table.ts';
-import { SLOTS } from '../../sessions/src/protocol/slot.ts';
 import { changesFile, EPOCH_ENTRY, mapFile } from '../src/router/config/router-maps.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';

@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 import type { Redirect, Route } from '../src/options.ts';
 import { parseMatch } from '../src/request-match.ts';
 import type { BackendSpec } from '../src/router/config/router-spec.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { HOST, TestInstance, TestRouter } from './haproxy.ts';
 import { ruleChain } from './rule-chain.ts';
 

@@ -1,7 +1,7 @@
 /** With every kind of key, users reach their owners and stay there when the table changes. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import type { UserKey } from '@holdfast/sessions/protocol';
 import { ownerOf, type OwnerTable } from '../src/owner-table.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';

@@ -2,7 +2,7 @@
  * The reference for the map of routes: a configuration that tries one rule after the other, as earlier releases did.
  * It is slow with many routes, but each line is easy to check.
  */
-import { listed } from '../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
 import {
   hostLines,
   IS_OWN_HOST,

@@ -14,7 +14,7 @@ import { steadyTable } from '../src/tables/steady.ts';
 import { IS_SYNCED, WAIT_FOR_SYNC } from '../src/router/config/wait-for-sync.ts';
 import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import type { Layout } from './haproxy.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { askAs, Load } from './load.ts';
 
 let resources = new AsyncDisposableStack();

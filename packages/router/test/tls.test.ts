@@ -6,15 +6,15 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent, request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import { CommandRefused } from '../../base/src/haproxy/runtime-socket.ts';
+import { CommandRefused } from '@holdfast/base/haproxy';
 import type { TlsSpec } from '../src/router/config/router-spec.ts';
 import { certificateFile } from '../src/router/config/router-tls.ts';
 import { renewCertificate } from '../src/router/router-changes.ts';
 import { RouterFiles } from '../src/router/router-files.ts';
-import { HOST_NAME, makeCertificate, shownCertificate } from '../../testing/src/certificates.ts';
-import { freePort } from '../../testing/src/free-port.ts';
+import { HOST_NAME, makeCertificate, shownCertificate } from '@holdfast/testing/certificates';
+import { freePort } from '@holdfast/testing/free-port';
 import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
-import { Http2Client, Http2Load } from '../../testing/src/http2-load.ts';
+import { Http2Client, Http2Load } from '@holdfast/testing/http2-load';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {

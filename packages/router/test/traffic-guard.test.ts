@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
+import type { UserKey } from '@holdfast/sessions/protocol';
 import type { BackendSpec } from '../src/router/config/router-spec.ts';
 import type { RouterReport } from '../src/router/router-report.ts';
 import { routerMetrics } from '../src/router/runtime/router-metrics.ts';

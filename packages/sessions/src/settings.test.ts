@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { createSessions } from './sessions.ts';
 import { settingsFrom } from './settings.ts';
 

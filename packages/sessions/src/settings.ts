@@ -1,6 +1,6 @@
 /** An instance's settings, read from its environment at startup. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { UserKey } from './protocol/options.ts';
 import { parseKeySource } from './protocol/request-key.ts';
 

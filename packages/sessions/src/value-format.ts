@@ -1,5 +1,5 @@
 /** The format of session values: JSON encoding, versions and upgrades. Pure. */
-import { OperationError, UserError } from '../../base/src/errors.ts';
+import { OperationError, UserError } from '@holdfast/base';
 import type { CarriedSession } from './messages.ts';
 
 /** The size limit of a value, in characters of JSON. */

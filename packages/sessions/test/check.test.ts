@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { describe, test } from 'node:test';
 import type { RuleVerdict } from '../src/check/check-instance.ts';
-import { program } from '../../testing/src/programs.ts';
+import { program } from '@holdfast/testing/programs';
 import { service, startTarget } from './support/start-target.ts';
 
 interface Checked {

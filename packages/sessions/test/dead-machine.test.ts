@@ -6,9 +6,9 @@ import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { forward, forwardUpgrade } from '../src/http/forward.ts';
 import { DeadPeerDetector } from '../src/http/dead-peers.ts';
-import { eventually } from '../../router/test/haproxy.ts';
-import { ask } from '../../router/test/load.ts';
-import { FarInstance } from '../../kubernetes/test/router/far-instance.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
+import { ask } from '@holdfast/router/testing/load';
+import { FarInstance } from '@holdfast/kubernetes/testing/router/far-instance';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SLOTS } from '../src/protocol/slot.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { moved, TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, Load, runTwice } from './support/load.ts';
 

@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS, WAIT_MS } from '../src/timing.ts';
 import { TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, listOf, Load, runTwice } from './support/load.ts';
-import { checkOut, PREVIOUS } from '../../testing/src/released.ts';
-import { soak } from '../../testing/src/soak.ts';
+import { checkOut, PREVIOUS } from '@holdfast/testing/released';
+import { soak } from '@holdfast/testing/soak';
 
 const IDS = ['notes-1', 'notes-2', 'notes-3'];
 const USERS = 24;

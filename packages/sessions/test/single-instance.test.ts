@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { createSessions, type SessionHandler, type Sessions } from '../src/sessions.ts';
 import { settingsFrom } from '../src/settings.ts';
 import type { SessionOptions } from '../src/value-format.ts';

@@ -1,7 +1,6 @@
 /** The model of `database`. Durations are in ms and sizes in bytes. */
-import type { DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
+import type { DatabaseSettings, DeclaredAccount } from '@holdfast/mariadb/options';
 import type { Placement, Resources, ValueSource } from './service-model.ts';
-import type { DeclaredAccount } from '../../mariadb/src/options.ts';
 
 export type Database = ManagedDatabase | ExternalDatabase;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { settingNumber } from '../../mariadb/src/settings/setting-notation.ts';
+import { settingNumber } from '@holdfast/mariadb/options';
 import type { ManagedDatabase } from './model.ts';
 import { appFromData, parseApp } from './parse.ts';
 

@@ -1,5 +1,5 @@
 /** Translates `database.settings` into MariaDB's variables. Pure. */
-import { settingName, type DatabaseSettings } from '../../mariadb/src/settings/setting-notation.ts';
+import { settingName, type DatabaseSettings } from '@holdfast/mariadb/options';
 
 /** A value as YAML reads it. */
 export type SettingInFile = string | number | boolean;

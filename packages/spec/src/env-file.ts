@@ -1,7 +1,7 @@
 /** Reads the files that `envFrom` and `files` name, for both platforms. */
 import { readFile, stat } from 'node:fs/promises';
-import { errorCode, UserError } from '../../base/src/errors.ts';
-import { fileText } from '../../base/src/file-text.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
 
 /** A Kubernetes Secret holds at most 1 MiB. */
 const MOST_BYTES = 1_000_000;

@@ -1,9 +1,8 @@
 /** Looks up one of the `environments` in `holdfast.yaml`. */
 import { resolve } from 'node:path';
 import type * as z from 'zod';
-import { UserError } from '../../base/src/errors.ts';
-import { nearestName } from '../../base/src/nearest-name.ts';
-import { valueAt } from '../../base/src/raw-value.ts';
+import { UserError, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
 import { readTexts } from './load.ts';
 import { locateApp } from './locate.ts';
 import { parseFiles } from './parse-file.ts';

@@ -1,5 +1,5 @@
 /** The error for an invalid file, which lists every problem with its position. */
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 export interface FileProblem {
   /** The path as it is printed, which may be relative. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { inFolder, put } from '../../testing/src/temporary-folder.ts';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { inFolder, put } from '@holdfast/testing/temporary-folder';
 import { FileError } from './file-error.ts';
 import { loadApp } from './load.ts';
 import { findAppFile } from './locate.ts';

@@ -1,8 +1,8 @@
 /** Reads `holdfast.yaml`. */
 import { readFile } from 'node:fs/promises';
 import { relative, resolve } from 'node:path';
-import { UserError } from '../../base/src/errors.ts';
-import { fileText } from '../../base/src/file-text.ts';
+import { UserError } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
 import { codeOf, locateApp, type AppLocation } from './locate.ts';
 import type { App } from './model.ts';
 import type { NamedText } from './parse-file.ts';

@@ -1,8 +1,8 @@
 /** Finds `holdfast.yaml`. Most commands need only its folder, and so never load the parser. */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { errorCode, UserError } from '../../base/src/errors.ts';
-import { isMissing } from '../../base/src/files.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { isMissing } from '@holdfast/base/files';
 
 export const APP_FILE_NAME = 'holdfast.yaml';
 

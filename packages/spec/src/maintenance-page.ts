@@ -1,7 +1,7 @@
 /** Reads the file that `maintenance.page` names, for both platforms. */
 import { resolve } from 'node:path';
-import { UserError } from '../../base/src/errors.ts';
-import { fileText } from '../../base/src/file-text.ts';
+import { UserError } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
 import { readNamedFile } from './env-file.ts';
 import type { App } from './model.ts';
 

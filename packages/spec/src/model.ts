@@ -2,8 +2,8 @@
  * The parsed application, with defaults filled in and units resolved. Durations are in ms and sizes in bytes. It
  * contains no secrets, except any that the user wrote as a literal `value`.
  */
-import type { BackupPolicy, NamedVolume, StoreSettings } from '../../backup/src/options.ts';
-import type { Route } from '../../router/src/options.ts';
+import type { BackupPolicy, NamedVolume, StoreSettings } from '@holdfast/backup/options';
+import type { Route } from '@holdfast/router/options';
 import type { Database } from './database-model.ts';
 import type { Router } from './router-model.ts';
 import type { Placement, Service, ValueSource } from './service-model.ts';

@@ -1,7 +1,7 @@
 /** Finds the secrets that a file refers to and that its user has to provide. Pure. */
+import { credentialKeys } from '@holdfast/backup/options';
 import type { App, Service, ValueSource } from './model.ts';
 import { tlsSecrets } from './tls-secrets.ts';
-import { credentialKeys } from '../../backup/src/store/store-variables.ts';
 
 export interface NeededSecret {
   readonly secret: string;

@@ -1,4 +1,4 @@
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /** @throws UserError that does not quote the text, which is a secret */
 export function notifyUrl(text: string, where: string): URL {

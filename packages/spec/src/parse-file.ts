@@ -1,5 +1,5 @@
 /** Parses and validates YAML files, and reports every problem with its position. Pure. */
-import { isMap, valueAt } from '../../base/src/raw-value.ts';
+import { isMap, valueAt } from '@holdfast/base';
 import { FileError, formatPath, type FileProblem } from './file-error.ts';
 import type { ValidationFinding } from './validation/finding.ts';
 import { readYaml, type YamlText } from './yaml-text.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { FileError } from './file-error.ts';
 import { appFromData, parseApp } from './parse.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 /** Returns a text's problems as they are printed, without the file name. */
 function problemsOf(text: string): string[] {

@@ -1,5 +1,5 @@
 /** Parses `holdfast.yaml` into an `App`. Pure: it reads no files, not even those that the text names. */
-import { UserError } from '../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { formatPath } from './file-error.ts';
 import { unsteadyTime } from './jobs/ticks.ts';
 import type { App, ScheduledJob } from './model.ts';

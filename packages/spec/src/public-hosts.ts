@@ -1,4 +1,4 @@
-import { hostsOf } from '../../router/src/request-match.ts';
+import { hostsOf } from '@holdfast/router/options';
 import type { App } from './model.ts';
 
 /** Returns the hosts of the routes, followed by those that are only redirected. */

@@ -1,6 +1,6 @@
 /** The model of `router`. `model.ts` exports it with the rest of the application. */
+import type { Acme, RateLimit, Redirect } from '@holdfast/router/options';
 import type { Resources } from './service-model.ts';
-import type { Acme, RateLimit, Redirect } from '../../router/src/options.ts';
 
 export interface Ingress {
   /** A host name besides those of the routes and redirects. */

@@ -1,7 +1,7 @@
 /** The model of a service. `model.ts` exports it with the rest of the application. */
+import type { TableKind } from '@holdfast/router/options';
+import type { SessionOptions } from '@holdfast/sessions/protocol';
 import type { PlacementInFile } from './schema/placement-schema.ts';
-import type { SessionOptions } from '../../sessions/src/protocol/options.ts';
-import type { TableKind } from '../../router/src/options.ts';
 
 /** Where the value of one environment variable comes from. */
 export type ValueSource =

@@ -1,6 +1,6 @@
 /** The variables that tell an instance where its ports, volumes, files and other services are, and templates that use them. Pure. */
-import { defined } from '../../base/src/defined.ts';
-import { hostAndPort } from '../../base/src/host-and-port.ts';
+import { defined } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
 import type { App, NamedPort, Service } from './model.ts';
 
 /** The port that a container listens on, unless the file says otherwise. */

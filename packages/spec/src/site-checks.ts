@@ -1,6 +1,6 @@
 /** Refuses a spec that a site cannot run. Pure. */
-import { UserError } from '../../base/src/errors.ts';
-import { isBucket } from '../../backup/src/store/location.ts';
+import { isBucket } from '@holdfast/backup/options';
+import { UserError } from '@holdfast/base';
 import type { App } from './model.ts';
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */

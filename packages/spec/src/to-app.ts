@@ -1,5 +1,13 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
-import { defined } from '../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import {
+  byPrecedence,
+  hostsOf,
+  isWildcard,
+  parseMatch,
+  type RequestMatch,
+  type Route,
+} from '@holdfast/router/options';
 import type {
   App,
   Migrations,
@@ -9,8 +17,6 @@ import type {
   SecretSource,
   SmokeRequest,
 } from './model.ts';
-import type { RequestMatch, Route } from '../../router/src/options.ts';
-import { byPrecedence, hostsOf, isWildcard, parseMatch } from '../../router/src/request-match.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toDatabase } from './to-database.ts';
 import { toPlacement, toResources } from './to-placement.ts';

@@ -1,8 +1,8 @@
 /** Converts the validated `database` into its model. */
-import { defined } from '../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { DeclaredAccount } from '@holdfast/mariadb/options';
 import { toSettings } from './database-settings.ts';
 import type { Database, ExternalDatabase, ManagedDatabase } from './model.ts';
-import type { DeclaredAccount } from '../../mariadb/src/options.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toPlacement, toResources } from './to-placement.ts';
 import { toSource, unlessEmpty } from './to-service.ts';

@@ -1,5 +1,5 @@
 /** Merges the App's defaults for placement and resources with the keys of one component. Pure. */
-import { defined } from '../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import type { Placement, Resources } from './model.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import type { PlacementInFile } from './schema/placement-schema.ts';

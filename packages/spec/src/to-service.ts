@@ -1,6 +1,7 @@
 /** Converts a validated service into the model. Pure. */
-import { defined } from '../../base/src/defined.ts';
-import { shellWord } from '../../base/src/shell-command.ts';
+import { defined } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
+import type { UserKey } from '@holdfast/sessions/protocol';
 import type {
   ContainerUser,
   FileSource,
@@ -10,7 +11,6 @@ import type {
   VariableSet,
   Volume,
 } from './model.ts';
-import type { UserKey } from '../../sessions/src/protocol/options.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import type { KeyInFile } from './schema/service-schema.ts';
 import type { EnvSource } from './schema/value-source.ts';

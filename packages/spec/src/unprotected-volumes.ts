@@ -1,6 +1,6 @@
 /** Tells the user of volumes that no backup has, because the application has none. Pure. */
+import { listed } from '@holdfast/base/text';
 import type { App } from './model.ts';
-import { listed } from '../../base/src/format.ts';
 
 /** Returns undefined if there are none. One with `backup: false` is left out on purpose. */
 export function volumesWithoutBackup({ backup, volumes = [] }: App): string[] | undefined {

@@ -15,7 +15,7 @@ import {
   type Node,
   type Pair,
 } from 'yaml';
-import { indexOf } from '../../base/src/raw-value.ts';
+import { indexOf } from '@holdfast/base';
 
 export interface TextPosition {
   /** The line, counted from 1. */

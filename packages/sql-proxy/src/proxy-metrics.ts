@@ -1,5 +1,5 @@
 /** The SQL proxy's metrics. Pure. */
-import { defineMetrics, type Sample } from '../../base/src/metrics/exposition.ts';
+import { defineMetrics, type Sample } from '@holdfast/base/metrics';
 import type { ProxyCounts } from './sql-proxy.ts';
 
 const samples = defineMetrics({

@@ -2,7 +2,7 @@
  * Makes the schema changes of `migrations.run` wait in short attempts, instead of holding up a table's readers. The proxy sends each
  * attempt, so none follows after the client or the proxy has gone.
  */
-import { attemptSql, PAUSE_SECONDS, pauseSql } from '../../mariadb/src/activity/lock-retry.ts';
+import { attemptSql, PAUSE_SECONDS, pauseSql } from '@holdfast/mariadb/activity';
 import { command, COMMAND, type ServerError } from './protocol/packets.ts';
 import { INTERRUPTED } from './proxy-errors.ts';
 import type { ClientCommand } from './read-command.ts';

@@ -2,7 +2,7 @@
 import { connect, Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { messageOf } from '../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import {
   changeUserPayload,
   loginHead,

@@ -2,8 +2,8 @@
  * A client's connection, which outlives its connections to servers. session-phase.ts has its phases. `advance` does what is due in the
  * current one, and is called whenever the client, the server or the routes have changed.
  */
-import { messageOf } from '../../base/src/errors.ts';
-import { migratorUser } from '../../mariadb/src/accounts.ts';
+import { messageOf } from '@holdfast/base';
+import { migratorUser } from '@holdfast/mariadb';
 import { approvalFor } from './approve-command.ts';
 import { ClientConnection } from './client-connection.ts';
 import { authenticate, LoginRefused, type Admission, type ClientLogin } from './client-login.ts';

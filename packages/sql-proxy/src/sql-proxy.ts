@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { Log } from '../../base/src/log.ts';
-import { serviceOf } from '../../mariadb/src/accounts.ts';
+import type { Log } from '@holdfast/base';
+import { serviceOf } from '@holdfast/mariadb';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { Greeter } from './greeter.ts';

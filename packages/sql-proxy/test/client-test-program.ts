@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { requireProgram } from '../../base/src/programs.ts';
-import { cached } from '../../testing/src/second-mariadb.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import { cached } from '@holdfast/testing/second-mariadb';
 
 const FETCH_TIMEOUT_MS = 600_000;
 const run = promisify(execFile);

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { LastResults } from '../src/state/last-results.ts';
 import { SessionState } from '../src/state/session-state.ts';
 import { SettingsLog } from '../src/state/settings-log.ts';
-import { inSoak } from '../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { Differential } from './differential.ts';
 import { scripts } from './habits.ts';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';

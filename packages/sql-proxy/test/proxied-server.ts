@@ -1,16 +1,15 @@
 /** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import type { StatementReport } from '../../mariadb/src/activity/query-figures.ts';
-import { QueryStore } from '../../mariadb/src/activity/query-store.ts';
-import { connectionOptions } from '../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { QueryStore, type StatementReport } from '@holdfast/mariadb/activity';
 import { passwordHashes } from '../src/protocol/handshake.ts';
 import { proxyRoutinesSql } from '../src/moving/routines.ts';
 import { singleServerFeed } from '../src/routing/news-feed.ts';
 import type { Access } from '../src/routing/news.ts';
 import { Routes } from '../src/routing/routes.ts';
 import { SqlProxy } from '../src/sql-proxy.ts';
-import { startMariadb, testAccounts, type TestServer } from '../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { RawClient, type ClientOptions } from './raw-client.ts';
 
 export const ACCOUNT = testAccounts.migrator;

@@ -8,11 +8,11 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeGroupCertificate } from '../../mariadb/src/group-certificate.ts';
+import { makeGroupCertificate } from '@holdfast/mariadb';
 import { MOST_WAITING } from '../src/waiting-room.ts';
-import { testAccounts } from '../../mariadb-ha/test/mariadb.ts';
-import { randomFrom } from '../../testing/src/random.ts';
-import { until } from '../../testing/src/command.ts';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { randomFrom } from '@holdfast/testing/random';
+import { until } from '@holdfast/testing/command';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 import { bytes, Closed, describe, int32, RawClient } from './raw-client.ts';
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { rankQueries } from '../../mariadb/src/activity/query-ranking.ts';
+import { rankQueries } from '@holdfast/mariadb/activity';
 import { command, COMMAND } from '../src/protocol/packets.ts';
 import { CommandReader } from '../src/read-command.ts';
 import { examineStatement } from '../src/statistics/examine-statement.ts';
-import { until } from '../../testing/src/command.ts';
+import { until } from '@holdfast/testing/command';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 
 let proxied: ProxiedServer;

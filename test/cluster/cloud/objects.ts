@@ -2,10 +2,10 @@
 import type * as core from 'kubernetes-types/core/v1.js';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import type { VolumeAttachment } from 'kubernetes-types/storage/v1.js';
-import { kubeconfigConnection } from '../../../packages/kube/src/config/kubeconfig.ts';
-import { KubeClient } from '../../../packages/kube/src/kube-client.ts';
-import { collectionPath, RESOURCE_TYPES, type KubeObject } from '../../../packages/kube/src/kube-object.ts';
-import { Informer } from '../../../packages/kube/src/watch/informer.ts';
+import { KubeClient, RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { kubeconfigConnection } from '@holdfast/kube/config';
+import { Informer } from '@holdfast/kube/controllers';
+import { collectionPath } from '@holdfast/kube/testing';
 
 interface Kinds {
   Node: core.Node;

@@ -2,7 +2,7 @@
 import { mkdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quantity } from '../../../packages/kube/src/quantity.ts';
+import { quantity } from '@holdfast/kube';
 import { DISK_DRIVER, SHARE_DRIVER, ZONE_LABEL } from './drivers.ts';
 import { all, client, create, isReady, named, once, setStatus, TYPES, type Of } from './objects.ts';
 

@@ -28,7 +28,10 @@ test('the night has every long test, and the gate repeats nothing of npm test', 
     [...soaks, ...gate].filter((file) => !nightly.includes(file)),
     [],
   );
-  assert.ok(nightly.includes('packages/migrator/test/kill.test.ts') && !gate.includes('packages/migrator/test/kill.test.ts'));
+  assert.ok(
+    nightly.includes('packages/migrator/test/kill.test.ts') &&
+      !gate.includes('packages/migrator/test/kill.test.ts'),
+  );
   assert.ok(!nightly.includes('packages/machine/test/apply.test.ts'));
 });
 

@@ -7,14 +7,21 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { AzureContainer } from '../../../../packages/backup/src/store/azure-container.ts';
-import { S3Bucket } from '../../../../packages/backup/src/store/s3-bucket.ts';
+import { AzureContainer, S3Bucket } from '@holdfast/backup/testing';
 import { cachedProgram } from '../../../../test/cluster/programs.ts';
-import { until } from '../../../../packages/testing/src/command.ts';
-import { freePort } from '../../../../packages/testing/src/free-port.ts';
-import { createShop, idsIn, loseMachine, mark, must, order, start as startShop } from '../../../../packages/backup/test/shop.ts';
-import { keepsTheContract } from '../../../../packages/backup/test/stores/contract.ts';
-import { googleMock } from '../../../../packages/backup/test/stores/google-mock.ts';
+import { until } from '@holdfast/testing/command';
+import { freePort } from '@holdfast/testing/free-port';
+import {
+  createShop,
+  idsIn,
+  loseMachine,
+  mark,
+  must,
+  order,
+  start as startShop,
+} from '@holdfast/backup/testing/shop';
+import { keepsTheContract } from '@holdfast/backup/testing/stores/contract';
+import { googleMock } from '@holdfast/backup/testing/stores/google-mock';
 
 const resources = new AsyncDisposableStack();
 after(() => resources.disposeAsync());

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../../packages/mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 
 export function dumpFile(name: string): string {
   return fileURLToPath(new URL(name, import.meta.url));

@@ -3,8 +3,8 @@
  * So entries stay in order, lags are real, and a time that a user gives can still be found.
  */
 import { uptime } from 'node:os';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { bootId } from '../../../base/src/process-identity.ts';
+import { shortDigest } from '@holdfast/base';
+import { bootId } from '@holdfast/base/processes';
 import { clockTime, MAX_JUMPS, type Jump } from './clock-jumps.ts';
 import type { EntryHeader } from './format.ts';
 

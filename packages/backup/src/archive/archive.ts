@@ -4,9 +4,8 @@
  */
 import { buffer } from 'node:stream/consumers';
 import type * as z from 'zod';
-import { tapped } from '../../../base/src/buffer-garbage.ts';
-import { ByteReader } from '../../../base/src/byte-reader.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
+import { ByteReader, tapped } from '@holdfast/base/files';
 import type { ObjectStore } from '../store/object-store.ts';
 import { stateSchema, type ApplicationState } from './application-state.ts';
 import { ArchiveClock } from './archive-clock.ts';

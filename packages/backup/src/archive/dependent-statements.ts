@@ -1,6 +1,6 @@
 /** Decides which logged statements a replay cannot be trusted with. Pure. */
-import type { Transaction } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import { whyServerDependent } from '../../../mariadb/src/compare/server-dependent.ts';
+import type { Transaction } from '@holdfast/mariadb-ha/backup';
+import { whyServerDependent } from '@holdfast/mariadb/compare';
 import type { Base } from './format.ts';
 
 export interface DependentStatement {

@@ -1,7 +1,6 @@
 /** The names and contents of an archive's objects. docs/internals/backup-format.md describes them. Pure. */
 import * as z from 'zod';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
-import { sha256 } from '../../../base/src/digest.ts';
+import { orUndefined, sha256 } from '@holdfast/base';
 
 export const FORMAT_VERSION = 2;
 export const MANIFEST = 'archive.json';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { UserError } from '@holdfast/base';
 import { FORMAT, MemoryStore, replayed, transaction } from '../../test/made-up-log.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import type { Followed, FollowedBatch } from '../archiver/log-follower.ts';
 import { nextEntry, logStart } from '../archiver/next-entry.ts';
 import { Archive, DamagedArchive, type Entry } from './archive.ts';

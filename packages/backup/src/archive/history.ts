@@ -2,9 +2,9 @@
  * Finds states in an archive, and the base backups and entries that lead to them. It reads few entries, however long the archive is.
  * A segment that a restore began continues the point that was restored, so the segments form a tree.
  */
-import { UserError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { UserError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
 import { unlessDamaged, type Archive, type DamagedArchive, type Entry } from './archive.ts';
 import type { Base, Point } from './format.ts';
 import { knownHoles, type Hole } from './hole-names.ts';

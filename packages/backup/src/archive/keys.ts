@@ -1,7 +1,7 @@
 /** The age keys of an archive (https://age-encryption.org/v1). */
 import { createHash } from 'node:crypto';
 import { bech32 } from '@scure/base';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 export interface ArchiveKeys {
   /** The private keys that may open an object. The first is the installation's own. */

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { zstdDecompressSync } from 'node:zlib';
 import { MemoryStore } from '../../test/made-up-log.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { Archive, DamagedArchive, type Entry } from './archive.ts';
 import { baseNames, entryName, mergedName, RANGE_ENTRIES, rangeOf, type EntryHeader } from './format.ts';
 import { History } from './history.ts';

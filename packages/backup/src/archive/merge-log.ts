@@ -1,5 +1,5 @@
 /** Merges old entries into larger objects, because a busy day has 216,000 and each costs a request to read, to list and to delete. */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { readOnly, removeUnlocked, unlessLocked, type ObjectStore } from '../store/object-store.ts';
 import { Archive, unlessDamaged, type Entry } from './archive.ts';
 import { entryName, mergedName, numberIn, rangeOf, type Range } from './format.ts';

@@ -1,10 +1,5 @@
 /** Reads the transactions of an archive's entries. */
-import {
-  EventSplitter,
-  MAGIC,
-  TransactionTracker,
-  type Transaction,
-} from '../../../mariadb-ha/src/backup/binlog-events.ts';
+import { EventSplitter, MAGIC, TransactionTracker, type Transaction } from '@holdfast/mariadb-ha/backup';
 import { DamagedArchive, type Archive, type Entry } from './archive.ts';
 import { entryName } from './format.ts';
 

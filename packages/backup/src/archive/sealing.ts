@@ -2,8 +2,8 @@
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { ReadableStream } from 'node:stream/web';
 import * as zlib from 'node:zlib';
-import { errorCode, UserError } from '../../../base/src/errors.ts';
-import { ByteReader } from '../../../base/src/byte-reader.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { ByteReader } from '@holdfast/base/files';
 import type { ArchiveKeys } from './keys.ts';
 
 type Bytes = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

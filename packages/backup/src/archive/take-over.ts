@@ -1,4 +1,4 @@
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { Archive } from './archive.ts';
 import { endOf } from './history.ts';
 import { WrongKey } from './sealing.ts';

@@ -1,5 +1,5 @@
 /** Works out which times an archive can restore, around its gaps and its known holes. */
-import { timeText } from '../../../base/src/format.ts';
+import { timeText } from '@holdfast/base/text';
 import type { ArchiveClock } from './archive-clock.ts';
 import { clockPeriods } from './clock-jumps.ts';
 import type { Base } from './format.ts';

@@ -1,5 +1,5 @@
 /** Decides whether the backups are healthy. Pure. */
-import { timeText } from '../../../base/src/format.ts';
+import { timeText } from '@holdfast/base/text';
 import type { Verification } from '../archive/format.ts';
 import type { BackupStatus } from '../report.ts';
 import { VOLUME_IS_AWAY } from '../messages.ts';

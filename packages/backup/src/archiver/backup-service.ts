@@ -1,9 +1,5 @@
 /** The work of the backup process. It can be killed at any moment, because the archive has all of its state. */
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { defined, messageOf, OperationError, pollUntil, sleep, type Log } from '@holdfast/base';
 import { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Archive } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';

@@ -1,5 +1,5 @@
 /** Gives transactions their archive times. Those times only grow, because a restore finds an entry by bisection. */
-import type { LogBatch } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
+import type { LogBatch } from '@holdfast/mariadb-ha/backup';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
 
 export interface CommitTime {

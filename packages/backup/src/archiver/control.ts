@@ -1,8 +1,6 @@
 /** The control socket of the backup process. Only its own user can open it. */
-import { client, type Remote } from '../../../base/src/calls/client.ts';
-import { listenOnSocket, overHttp } from '../../../base/src/calls/http.ts';
-import { only, serve } from '../../../base/src/calls/serve.ts';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
+import { client, listenOnSocket, only, overHttp, serve, type Remote } from '@holdfast/base/calls';
 import type { Base } from '../archive/format.ts';
 import type { BackupStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';

@@ -1,11 +1,8 @@
 /** Copies the database's transactions into the archive, from the entry at which it was opened. */
-import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { megabytes } from '../../../base/src/format.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { EventSplitter, TransactionTracker } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import type { LogOffset } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
+import { messageOf, OperationError, sleep, type Log } from '@holdfast/base';
+import { noteStreamed } from '@holdfast/base/files';
+import { megabytes } from '@holdfast/base/text';
+import { EventSplitter, TransactionTracker, type LogOffset } from '@holdfast/mariadb-ha/backup';
 import { unlessDamaged, type Archive, type Entry } from '../archive/archive.ts';
 import { pointSchema, restoreName, type EntryHeader } from '../archive/format.ts';
 import { changeClaim, newToken, TOKEN_LIFE, type ClaimStore } from '../archive/writer-claim.ts';

@@ -2,19 +2,22 @@
  * Follows the database's history from one primary to the next. It takes only what continues its position, so the archive is one
  * history. Where the binary log has a gap, it begins a new segment. A database with another history is not followed.
  */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { megabytes } from '../../../base/src/format.ts';
-import type {
-  BackupServer,
-  BridgeRequest,
-  FollowRequest,
-  FollowResult,
-  OnProgress,
-} from '../../../mariadb-ha/src/backup/backup-server.ts';
-import { transactionsIn } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import type { LogBatch, LogPosition, LogRead } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { megabytes } from '@holdfast/base/text';
+import {
+  restoredPosition,
+  sequenceOf,
+  SEQUENCES_PER_RESTORE,
+  transactionsIn,
+  type BackupServer,
+  type BridgeRequest,
+  type FollowRequest,
+  type FollowResult,
+  type LogBatch,
+  type LogPosition,
+  type LogRead,
+  type OnProgress,
+} from '@holdfast/mariadb-ha/backup';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
 import { dependentStatement, maySessionShape } from '../archive/dependent-statements.ts';
 import type { Base, Point } from '../archive/format.ts';

@@ -1,12 +1,9 @@
 /** Takes base backups, applies retention, merges old entries and verifies restores, one at a time. */
 import { Cron } from 'croner';
-import { restartDelay } from '../../../base/src/backoff.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { counted, megabytes } from '../../../base/src/format.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { OmittedTable } from '../../../mariadb-ha/src/backup/omitted-tables.ts';
-import { lockName } from '../../../mariadb/src/lock-name.ts';
+import { messageOf, restartDelay, sleep, type Log } from '@holdfast/base';
+import { counted, megabytes } from '@holdfast/base/text';
+import { lockName } from '@holdfast/mariadb';
+import type { OmittedTable } from '@holdfast/mariadb-ha/backup';
 import type { Archive } from '../archive/archive.ts';
 import { baseNames, MANIFEST, type Base, type Verification } from '../archive/format.ts';
 import { History } from '../archive/history.ts';

@@ -1,11 +1,9 @@
 /** Decides when the next entry is due, and what goes into it. Pure. */
-import { MAGIC } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import { haveChanged } from '../../../mariadb-ha/src/backup/replay-settings.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { defined } from '@holdfast/base';
+import { haveChanged, MAGIC, sequenceOf } from '@holdfast/mariadb-ha/backup';
 import type { Entry } from '../archive/archive.ts';
 import type { EntryHeader } from '../archive/format.ts';
 import type { Followed, FollowedBatch, NewSegment } from './log-follower.ts';
-import { defined } from '../../../base/src/defined.ts';
 
 /** The time between two entries while the application writes, and while it is idle, in ms. */
 export const BUSY_INTERVAL = 400;

@@ -1,5 +1,5 @@
 /** Decides when retention runs again, and when its failure has lasted long enough to be shown. Times are in ms. Pure. */
-import { restartDelay } from '../../../base/src/backoff.ts';
+import { restartDelay } from '@holdfast/base';
 
 const FIRST_RETRY = 30_000;
 

@@ -1,4 +1,4 @@
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { Work } from '../restore/work.ts';
 import { backupProcess } from './control.ts';
 

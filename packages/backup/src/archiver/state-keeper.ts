@@ -1,7 +1,5 @@
 /** Keeps the application's secrets, spec and ledger checkpoints in the archive. */
-import { shortDigest } from '../../../base/src/digest.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { messageOf, OperationError, shortDigest, sleep } from '@holdfast/base';
 import type { Archive } from '../archive/archive.ts';
 import { stateName } from '../archive/format.ts';
 import { archivedSecrets } from '../archived-secrets.ts';

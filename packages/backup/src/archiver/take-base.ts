@@ -1,9 +1,8 @@
 /** Takes a base backup from the primary. It counts only once the archive has its last transaction from the same run of that server. */
 import { createHash } from 'node:crypto';
-import { tapped } from '../../../base/src/buffer-garbage.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { tapped } from '@holdfast/base/files';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
 import type { Archive } from '../archive/archive.ts';
 import { baseNames, compactTime, type Base } from '../archive/format.ts';
 import type { LogArchiver } from './log-archiver.ts';

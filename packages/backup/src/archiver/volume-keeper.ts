@@ -1,8 +1,6 @@
 /** Takes the snapshots of volumes, as they change or on a schedule, and applies their retention. No volume waits for another, or for retention. */
-import { restartDelay } from '../../../base/src/backoff.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { counted } from '../../../base/src/format.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { messageOf, OperationError, restartDelay, sleep } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
 import { DamagedArchive } from '../archive/archive.ts';
 import { dueAt, dueScan, type Recency } from '../volumes/snapshots/pace.ts';
 import type { SnapshotRef } from '../volumes/snapshots/snapshot-format.ts';

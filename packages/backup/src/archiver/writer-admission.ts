@@ -1,6 +1,5 @@
 /** Decides whether a backup process may continue an archive, and from which entry. */
-import { UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep, UserError } from '@holdfast/base';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { entryName } from '../archive/format.ts';
 import { recordDamage } from '../archive/holes.ts';

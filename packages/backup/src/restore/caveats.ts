@@ -1,11 +1,11 @@
 /** What a restored database has that its user must hear of. */
-import { printable } from '../../../base/src/format.ts';
+import { printable } from '@holdfast/base/text';
+import { preparedTransactions } from '@holdfast/mariadb';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import { describeOmitted } from '../messages.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import type { RestoredServer } from './restore-aside.ts';
 import type { Work } from './work.ts';
-import { preparedTransactions } from '../../../mariadb/src/prepared-transactions.ts';
 
 export interface Caveats {
   /** The replayed statements that may have stored other values than they once did. */

@@ -1,9 +1,8 @@
 /** Copies the rows of a table from one server to another, bit for bit and with their history. A dump would round FLOAT values. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { streamRows, type RawRow } from '../../../mariadb/src/stream-rows.ts';
+import { noteStreamed } from '@holdfast/base/files';
+import { quotedName, streamRows, type RawRow } from '@holdfast/mariadb';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 
 export interface CopiedColumn {
   readonly name: string;

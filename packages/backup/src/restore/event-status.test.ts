@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StoredEvent } from '../../../mariadb-ha/src/events/event-plan.ts';
+import type { StoredEvent } from '@holdfast/mariadb-ha/backup';
 import { eventStatuses } from './event-status.ts';
 
 test('an event has the status that its last statement gave it', () => {

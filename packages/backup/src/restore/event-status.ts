@@ -1,5 +1,5 @@
 /** Works out which scheduled events are enabled after a replay. The applier stores every event as SLAVESIDE_DISABLED. Pure. */
-import type { EventStatus, StoredEvent } from '../../../mariadb-ha/src/events/event-plan.ts';
+import type { EventStatus, StoredEvent } from '@holdfast/mariadb-ha/backup';
 
 const NAME = '(?:(?:`(?:[^`]|``)+`|[\\w$]+)\\s*\\.\\s*)?(`(?:[^`]|``)+`|[\\w$]+)';
 const STATEMENT = new RegExp(

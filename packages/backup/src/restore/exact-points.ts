@@ -1,6 +1,5 @@
 /** Finds the statements that a restore cannot replay exactly, and the points around them that need no such replay. */
-import { isHousekeeping, type Transaction } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { isHousekeeping, sequenceOf, type Transaction } from '@holdfast/mariadb-ha/backup';
 import { DamagedArchive } from '../archive/archive.ts';
 import { dependentStatement, type DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base, Point } from '../archive/format.ts';

@@ -1,4 +1,4 @@
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import { History } from '../archive/history.ts';
 import { recordDamage } from '../archive/holes.ts';

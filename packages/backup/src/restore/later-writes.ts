@@ -2,10 +2,9 @@
  * Finds what happened after a point: the writes that a restore undoes, and the erasures that it must repeat. The totals in the
  * entries' headers spare it most of the later entries, and none of them has to be intact.
  */
-import { timeText } from '../../../base/src/format.ts';
-import { erasuresOf, isHousekeeping, type Transaction } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import type { Erasure } from '../../../mariadb/src/erasure.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
+import { timeText } from '@holdfast/base/text';
+import { erasuresOf, isHousekeeping, type Transaction } from '@holdfast/mariadb-ha/backup';
+import { journalTable, type Erasure } from '@holdfast/mariadb/tables';
 import { DamagedArchive } from '../archive/archive.ts';
 import type { Point } from '../archive/format.ts';
 import { endOf, type History } from '../archive/history.ts';

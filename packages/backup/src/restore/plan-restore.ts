@@ -1,8 +1,8 @@
 /** Finds the state that a restore goes back to, and what that undoes. It changes nothing. */
-import { UserError } from '../../../base/src/errors.ts';
-import { duration, listed, timeText } from '../../../base/src/format.ts';
-import type { Erasure } from '../../../mariadb/src/erasure.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { UserError } from '@holdfast/base';
+import { duration, listed, timeText } from '@holdfast/base/text';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
+import type { Erasure } from '@holdfast/mariadb/tables';
 import { DamagedArchive, type Entry } from '../archive/archive.ts';
 import { archiveTimes, possibleTimes } from '../archive/clock-jumps.ts';
 import type { Base, Point } from '../archive/format.ts';

@@ -2,17 +2,15 @@
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { isHeartbeat, MAGIC, type Transaction } from '../../../mariadb-ha/src/backup/binlog-events.ts';
-import { haveChanged } from '../../../mariadb-ha/src/backup/replay-settings.ts';
+import { timeText } from '@holdfast/base/text';
+import { haveChanged, isHeartbeat, MAGIC, sequenceOf, type Transaction } from '@holdfast/mariadb-ha/backup';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { dependentStatement, type DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
 import type { Leg, Route } from '../archive/history.ts';
 import { chainOf, eventsOf, type LogEvent, type OpenEntry } from '../archive/read-log.ts';
 import type { Work } from './work.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
 
 /** The transactions that were written under the same settings. */
 export interface RelayLog {

@@ -1,7 +1,7 @@
 /** Looks after the data that a restore replaces. It is deleted, and an undo is offered, only if the archive has all of it. */
-import { messageOf } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
+import { messageOf } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { restoredPosition, SEQUENCES_PER_RESTORE } from '@holdfast/mariadb-ha/backup';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { endOf, History, type Route } from '../archive/history.ts';
 import { findMissing, isIntact, isReadable } from '../archive/holes.ts';

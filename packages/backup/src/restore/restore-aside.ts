@@ -1,24 +1,31 @@
 /** Restores into a folder of its own, on a server without a network. Nothing of the live database is touched. */
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { printable } from '../../../base/src/format.ts';
-import { identify } from '../../../base/src/process-identity.ts';
-import { replaySettings } from '../../../mariadb-ha/src/backup/replay-settings.ts';
-import type { EventStatus, StoredEvent } from '../../../mariadb-ha/src/events/event-plan.ts';
-import { readEvents, resetOriginators, writeStatus } from '../../../mariadb-ha/src/events/event-sql.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { identify } from '@holdfast/base/processes';
+import { printable } from '@holdfast/base/text';
 import {
+  readEvents,
+  replaySettings,
+  resetOriginators,
+  writeStatus,
+  type EventStatus,
+  type StoredEvent,
+} from '@holdfast/mariadb-ha/backup';
+import { formerDefaults } from '@holdfast/mariadb-ha/server';
+import {
+  dataVersion,
+  pathForFolder,
+  startTool,
   withTemporaryServer,
+  type ServerRow,
+  type ServerSession,
   type TemporaryServer,
   type TemporaryServerOptions,
-} from '../../../mariadb/src/server/temporary-server.ts';
-import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
-import { formerDefaults } from '../../../mariadb-ha/src/server/upgrade-data.ts';
-import { dataVersion } from '../../../mariadb/src/server/server-version.ts';
-import { optionLines } from '../../../mariadb/src/settings/setting-syntax.ts';
-import { TOLERATE_MEMORY_TABLES } from '../../../mariadb/src/tables/memory-tables.ts';
-import { pathForFolder } from '../../../mariadb/src/server/installed-series.ts';
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
+import { optionLines } from '@holdfast/mariadb/settings';
+import { TOLERATE_MEMORY_TABLES } from '@holdfast/mariadb/tables';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';

@@ -1,12 +1,21 @@
 /** Produces the data directory with which a database continues after a restore. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
-import { erasureStatement } from '../../../mariadb/src/erasure.ts';
-import { entryTable, headTable } from '../../../mariadb/src/ledger-tables.ts';
-import { holdMigrationsSql, holdTable } from '../../../mariadb/src/migration-hold.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { quotedName } from '@holdfast/mariadb';
+import {
+  createPositionSql,
+  POSITION_TABLE,
+  restoredPosition,
+  SEQUENCES_PER_RESTORE,
+} from '@holdfast/mariadb-ha/backup';
+import type { ServerSession } from '@holdfast/mariadb/server';
+import {
+  entryTable,
+  erasureStatement,
+  headTable,
+  holdMigrationsSql,
+  holdTable,
+} from '@holdfast/mariadb/tables';
 import type { Archive } from '../archive/archive.ts';
 import { numberIn, restoreName } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
@@ -15,7 +24,6 @@ import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
-import { POSITION_TABLE, createPositionSql } from '../../../mariadb-ha/src/site/fence.ts';
 
 export interface RestoredData extends Caveats {
   /** The number of this restore. */

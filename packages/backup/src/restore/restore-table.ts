@@ -1,18 +1,18 @@
 /** Recovers one table under another name, while the application keeps running. */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { counted, listed, timeText } from '../../../base/src/format.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { counted, listed, timeText } from '@holdfast/base/text';
+import { connectionOptions, errorNumber, quotedName } from '@holdfast/mariadb';
 import {
   checksumOf,
   COMPARING_SESSION,
+  describeTable,
   isSameChecksum,
+  listTables,
   type Checksum,
-} from '../../../mariadb/src/compare/checksums.ts';
-import { describeTable, listTables, type Queryable } from '../../../mariadb/src/compare/read-objects.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+  type Queryable,
+} from '@holdfast/mariadb/compare';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { mentions } from '../archive/dependent-statements.ts';
 import type { History } from '../archive/history.ts';
 import { describeOmitted } from '../messages.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { matcherOf, parseTarget } from './restore-target.ts';
 
 const NOW = Date.parse('2026-03-14T12:00:00Z');

@@ -1,5 +1,5 @@
 /** Parses the point that a user wants to go back to. Pure. */
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }

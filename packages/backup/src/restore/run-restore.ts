@@ -1,9 +1,9 @@
 /** Carries out a planned restore of the database and the volumes. */
 import { createConnection } from 'mysql2/promise';
-import { messageOf } from '../../../base/src/errors.ts';
-import { move } from '../../../mariadb-ha/src/backup/local-server.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { erase, type Erasure } from '../../../mariadb/src/erasure.ts';
+import { messageOf } from '@holdfast/base';
+import { connectionOptions } from '@holdfast/mariadb';
+import { move } from '@holdfast/mariadb-ha/backup';
+import { erase, type Erasure } from '@holdfast/mariadb/tables';
 import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { takeOver, takeOverLater } from '../archive/take-over.ts';

@@ -1,9 +1,7 @@
 /** Hands restored data to the running database. Until the commit, killing this process changes nothing. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { BackupServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
-import { SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
-import { DIES_WITH_PARENT, startTool } from '../../../mariadb/src/server/tools.ts';
+import { messageOf, OperationError, pollUntil } from '@holdfast/base';
+import { SEQUENCES_PER_RESTORE, type BackupServer } from '@holdfast/mariadb-ha/backup';
+import { DIES_WITH_PARENT, startTool } from '@holdfast/mariadb/server';
 import type { Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
 

@@ -1,13 +1,19 @@
 /** Turns a base backup into a data directory that this MariaDB can start on. */
 import { mkdir, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
-import { OperationError } from '../../../base/src/errors.ts';
-import { megabytes } from '../../../base/src/format.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
-import { selectSeries } from '../../../mariadb/src/server/installed-series.ts';
-import { checkSeries, dataVersion, programVersion } from '../../../mariadb/src/server/server-version.ts';
-import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
-import { needsUpgrade, upgradeData } from '../../../mariadb-ha/src/server/upgrade-data.ts';
+import { OperationError } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
+import { megabytes } from '@holdfast/base/text';
+import { needsUpgrade, upgradeData } from '@holdfast/mariadb-ha/server';
+import {
+  checkSeries,
+  dataVersion,
+  DIES_WITH_PARENT,
+  programVersion,
+  selectSeries,
+  startTool,
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
 import type { Archive } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';
 import { baseContent } from '../archive/holes.ts';

@@ -1,13 +1,13 @@
 /** Compares a replica site's database with a restore of the primary site's last base backup and log. */
+import { OperationError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
 import { openScratch, restoreAside, type RestoredServer, type Scratch } from '../restore/restore-aside.ts';
 import { History, endOf } from '../archive/history.ts';
 import type { Work } from '../restore/work.ts';
 import { downloadDigest, linesOf } from '../verify/fetch-digest.ts';
 import { requirePrimary } from '../restore/swap.ts';
-import { OperationError } from '../../../base/src/errors.ts';
 import { parsePosition, isAt, type Position } from './position.ts';
 import { compareRestore } from '../verify/compare-restore.ts';
-import { printable } from '../../../base/src/format.ts';
 import type { ReplicaSite } from './replica-site.ts';
 import { join } from 'node:path';
 import type { SiteComparison } from './requests.ts';

@@ -1,9 +1,9 @@
 /** Keeps the database's servers open or closed to the application. They start closed, so this also opens each that has restarted. */
 import pLimit from 'p-limit';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import type { BackupServer } from '@holdfast/mariadb-ha/backup';
 import type { Work } from '../restore/work.ts';
 import { requirePrimary } from '../restore/swap.ts';
-import type { BackupServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
 import { positionOn } from './site-database.ts';
 
 const POLL_MS = 500;

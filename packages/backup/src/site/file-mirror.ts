@@ -1,11 +1,11 @@
 /** Keeps a replica site's volumes equal to the archive's snapshots. It changes only what differs, so a promotion has little left to do. */
+import { UserError } from '@holdfast/base';
 import { SNAPSHOTS } from '../volumes/snapshots/snapshot-format.ts';
 import type { Work } from '../restore/work.ts';
 import { joined, mapAhead, type Pair } from '../volumes/files/listings.ts';
 import { type VolumeFiles, findVolume } from '../volumes/files/volume-files.ts';
 import { type Entry, DamagedArchive, unlessDamaged, type Archive } from '../archive/archive.ts';
 import { Readable } from 'node:stream';
-import { UserError } from '../../../base/src/errors.ts';
 import { storedContent } from '../volumes/snapshots/chunks.ts';
 import { type VolumeChoice, planVolumes } from '../volumes/plan-volumes.ts';
 import { chosenFiles, leftIn } from '../volumes/restore-volumes.ts';

@@ -3,23 +3,18 @@
  * next. Both are created only if their number is free, so at most one site can follow any entry.
  */
 import * as z from 'zod';
+import { OperationError, pollUntil, sha256 } from '@holdfast/base';
+import { sequenceOf, SEQUENCES_PER_RESTORE, UNCERTAIN, type LogPosition } from '@holdfast/mariadb-ha/backup';
 import { restoreName, type EntryHeader, type Point } from '../archive/format.ts';
 import { requirePrimary } from '../restore/swap.ts';
-import { OperationError } from '../../../base/src/errors.ts';
 import { nextEntry } from '../archiver/next-entry.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
 import type { Work } from '../restore/work.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
 import { newToken, authorOf, readClaim } from '../archive/writer-claim.ts';
 import type { ArchiveTail } from './archive-tail.ts';
-import type { LogPosition } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
-import { SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
 import { isAt, journalAt, parsePosition, positionAt } from './position.ts';
 import { type Checked, checkedSchema } from './requests.ts';
 import type { ApplicationState } from '../archive/application-state.ts';
-import { sha256 } from '../../../base/src/digest.ts';
-import { UNCERTAIN } from '../../../mariadb-ha/src/site/fence.ts';
 import type { Installation } from '../installation.ts';
 import { positionOn } from './site-database.ts';
 import { unlessLocked } from '../store/object-store.ts';

@@ -1,8 +1,8 @@
 /** Gathers what the checks before a promotion need to know of the primary site. */
+import { OperationError } from '@holdfast/base';
 import type { ApplicationState, UserSecrets } from '../archive/application-state.ts';
 import type { Archive } from '../archive/archive.ts';
 import { WrongKey } from '../archive/sealing.ts';
-import { OperationError } from '../../../base/src/errors.ts';
 import { describeOmitted } from '../messages.ts';
 import type { Work } from '../restore/work.ts';
 import type { ArchiveTail } from './archive-tail.ts';

@@ -1,9 +1,9 @@
 /** Counts the transactions that a former primary site has, and the archive lacks. */
-import { timeText, counted } from '../../../base/src/format.ts';
+import { OperationError } from '@holdfast/base';
+import { counted, timeText } from '@holdfast/base/text';
+import type { BackupServer, FollowRequest } from '@holdfast/mariadb-ha/backup';
 import type { Archive, Entry } from '../archive/archive.ts';
-import type { FollowRequest, BackupServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
 import { History } from '../archive/history.ts';
-import { OperationError } from '../../../base/src/errors.ts';
 
 /** Returns undefined if the server's binary log does not continue the entry. */
 export async function writesAfter({ position }: Entry, server: BackupServer): Promise<number | undefined> {

@@ -1,11 +1,11 @@
 /** A replica site's position in the archive, and whether an entry continues it. Pure. */
 import * as z from 'zod';
-import { sequenceOf } from '../../../mariadb-ha/src/replication/gtid.ts';
+import { parseJson } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
 import { pointSchema, type Base, type Point } from '../archive/format.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
 import type { Entry } from '../archive/archive.ts';
 import { endOf } from '../archive/history.ts';
-import { printable } from '../../../base/src/format.ts';
 import { uncovered } from '../archiver/owed-base.ts';
 
 /** `entry` is the last one that is applied completely. `sequence` may be within the next. */

@@ -1,12 +1,12 @@
 /** A site while it writes the archive, or tries to. It takes writes only after it has stored an entry, which no other site can have done. */
+import { messageOf, OperationError, pollUntil, sleep, type Log } from '@holdfast/base';
+import { lockName } from '@holdfast/mariadb';
 import { RUN_ID } from '../options.ts';
 import { requirePrimary } from '../restore/swap.ts';
-import { OperationError, messageOf } from '../../../base/src/errors.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
 import type { FenceKeeper } from './fence-keeper.ts';
 import { type PromotionRequest, appendRelease, checkedAt, readRequest, isOwnEntry } from './handover.ts';
 import { changeSince } from './requests.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
 import { BackupService } from '../archiver/backup-service.ts';
 import { positionAt } from './position.ts';
 import type { WriterSite } from '../archiver/log-archiver.ts';
@@ -15,10 +15,7 @@ import { type EntryHeader, entryName } from '../archive/format.ts';
 import { writesAfter } from './own-writes.ts';
 import type { ArchiveSource } from '../installation.ts';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
-import type { Log } from '../../../base/src/log.ts';
 import { SITE_INTERVAL } from '../archiver/next-entry.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { lockName } from '../../../mariadb/src/lock-name.ts';
 import { SNAPSHOTS } from '../volumes/snapshots/snapshot-format.ts';
 import { positionOn, siteServer } from './site-database.ts';
 

@@ -1,8 +1,6 @@
 /** Stores the request for a promotion, and takes it to its end by the steps that promotion-steps.ts decides on. */
 import pLimit from 'p-limit';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { messageOf, parseJson, sleep, UserError } from '@holdfast/base';
 import { isOwnEntry } from './handover.ts';
 import type { SiteDependencies } from './primary-site.ts';
 import { nextStep, PATIENCE, type PromotionFacts, type PromotionStep } from './promotion-steps.ts';

@@ -1,10 +1,8 @@
 /** Carries out the steps of a promotion that change the archive or this site's data. Each can be repeated. */
-import { UserError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { UNCERTAIN } from '../../../mariadb-ha/src/site/fence.ts';
-import { erasureStatement, MINIMAL_IMAGE } from '../../../mariadb/src/erasure.ts';
-import { holdMigrationsSql } from '../../../mariadb/src/migration-hold.ts';
+import { sleep, UserError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { UNCERTAIN } from '@holdfast/mariadb-ha/backup';
+import { erasureStatement, holdMigrationsSql, MINIMAL_IMAGE } from '@holdfast/mariadb/tables';
 import { type Archive, type Entry, DamagedArchive } from '../archive/archive.ts';
 import { pointSchema } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';

@@ -1,8 +1,7 @@
 /** Takes the steps of a forced promotion on a scratch copy of a replica site. It writes nothing to the archive. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LocalSite } from '../../../mariadb-ha/src/site/local-site.ts';
-import { FENCE } from '../../../mariadb-ha/src/site/fence.ts';
+import { FENCE, LocalSite } from '@holdfast/mariadb-ha/backup';
 import { RESTORE_USER } from '../restore/restore-aside.ts';
 import type { Work } from '../restore/work.ts';
 import { ArchiveTail } from './archive-tail.ts';

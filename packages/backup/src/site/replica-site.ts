@@ -1,12 +1,10 @@
 /** A site while it follows the archive. The archive's end, rows and files are followed independently, so that a restore or a large file delays nothing else. */
 import pLimit from 'p-limit';
-import { restartDelay } from '../../../base/src/backoff.ts';
+import { messageOf, OperationError, restartDelay, sleep } from '@holdfast/base';
 import type { ArchiveTail } from './archive-tail.ts';
 import type { Work } from '../restore/work.ts';
-import { OperationError, messageOf } from '../../../base/src/errors.ts';
 import { RowFollower } from './row-follower.ts';
 import { WrongKey } from '../archive/sealing.ts';
-import { sleep } from '../../../base/src/sleep.ts';
 import type { seed } from './seed.ts';
 import { FileMirror } from './file-mirror.ts';
 import type { PromotionGoal } from './requests.ts';

@@ -1,8 +1,8 @@
 /** Decides whether a replica site is healthy. Pure. */
+import { defined } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
 import type { SiteStatus, BackupStatus } from '../report.ts';
 import type { Entry } from '../archive/archive.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { defined } from '../../../base/src/defined.ts';
 import type { Position } from './position.ts';
 import type { BackupSettings } from '../settings.ts';
 

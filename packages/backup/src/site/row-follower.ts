@@ -1,11 +1,17 @@
 /** Applies the archive to a replica site's database. The position is in that database, so this keeps nothing that a kill could lose. */
-import type { ApplyRequest, StoredPosition, SiteServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { total } from '@holdfast/base/metrics';
+import {
+  SERVER_ERROR,
+  type ApplyRequest,
+  type SiteServer,
+  type StoredPosition,
+} from '@holdfast/mariadb-ha/backup';
 import { requirePrimary } from '../restore/swap.ts';
 import { type Entry, DamagedArchive } from '../archive/archive.ts';
 import { parsePosition, positionAt, isAt, obstacleIn, hasExactBase, type Position } from './position.ts';
 import { Readable } from 'node:stream';
 import { RelayFilter } from '../restore/relay-log.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
 import { type OpenEntry, entriesOf } from '../archive/read-log.ts';
 import { type Point, numberIn } from '../archive/format.ts';
 import type { ArchiveTail } from './archive-tail.ts';
@@ -16,8 +22,6 @@ import type { PromotionGoal } from './requests.ts';
 import { type Leg, History } from '../archive/history.ts';
 import { readClaim } from '../archive/writer-claim.ts';
 import type { Work } from '../restore/work.ts';
-import { total } from '../../../base/src/latency-buckets.ts';
-import { SERVER_ERROR } from '../../../mariadb-ha/src/site/fence.ts';
 import { positionOn } from './site-database.ts';
 
 /** How far to go. By default that is the archive's end. */

@@ -1,13 +1,13 @@
 /** Gives a replica site's database the data of a point, by an ordinary restore. Until the swap it keeps what it has. */
+import { UserError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
 import type { RestorePlan } from '../restore/plan-restore.ts';
 import { positionAt } from './position.ts';
-import { printable } from '../../../base/src/format.ts';
 import { openScratch, restoreAside } from '../restore/restore-aside.ts';
 import { swapIn, requirePrimary } from '../restore/swap.ts';
 import type { History } from '../archive/history.ts';
 import { restoreData } from '../restore/restore-data.ts';
 import type { Work } from '../restore/work.ts';
-import { UserError } from '../../../base/src/errors.ts';
 import { describeOmitted } from '../messages.ts';
 
 export interface SeedRequest {

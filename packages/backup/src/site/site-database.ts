@@ -1,5 +1,5 @@
 /** Reaches the primary of this site's database, which stores the site's position in the archive. */
-import type { PositionRequest, SiteServer, StoredPosition } from '../../../mariadb-ha/src/backup/backup-server.ts';
+import type { PositionRequest, SiteServer, StoredPosition } from '@holdfast/mariadb-ha/backup';
 import { requirePrimary } from '../restore/swap.ts';
 import type { Work } from '../restore/work.ts';
 

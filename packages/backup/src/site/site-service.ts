@@ -2,11 +2,7 @@
  * The work of the backup process with `backup.site`. The archive's last entry decides the role: its writer is the primary site, and
  * every other site is a replica. So nothing local has to be right after a crash.
  */
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { defined, messageOf, OperationError, pollUntil, sleep, UserError, type Log } from '@holdfast/base';
 import { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';

@@ -1,5 +1,5 @@
 /** Describes a site for `site status` and the dashboard. Pure. */
-import { duration, timeText, counted } from '../../../base/src/format.ts';
+import { counted, duration, timeText } from '@holdfast/base/text';
 import type { SiteStatus } from '../report.ts';
 import type { StoredPromotion } from './requests.ts';
 

@@ -1,7 +1,5 @@
 /** Gets an OAuth access token from a cloud's identity service (RFC 6749), and renews it before it expires. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { messageOf, OperationError, parseJson, valueAt } from '@holdfast/base';
 import { StoreClient, TransientFailure, type ClientOptions, type StoreRequest } from './store-client.ts';
 
 /** A token is renewed this many ms before it expires. */

@@ -1,7 +1,7 @@
 /** The API of Azure Blob Storage (https://learn.microsoft.com/rest/api/storageservices/blob-service-rest-api). */
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Environment } from '../../../base/src/environment.ts';
+import type { Environment } from '@holdfast/base';
 import { bearerTokens, formRequest, type TokenSource } from './access-token.ts';
 import { md5, urlOf, type Bucket, type Write } from './bucket-store.ts';
 import { StoreClient, type ClientOptions, type Protocol, type StoreRequest } from './store-client.ts';

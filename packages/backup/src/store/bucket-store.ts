@@ -1,7 +1,7 @@
 /** Keeps objects in a bucket of any vendor. An upload that fails goes on at its last part, and a download at its last byte. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { Locked, unlessLocked, type ObjectStore, type WriteOptions } from './object-store.ts';
 import type { StoreClient, StoreRequest } from './store-client.ts';
 

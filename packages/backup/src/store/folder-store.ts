@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, mkdir, open, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { isMissing, syncFolder, unlessMissing } from '../../../base/src/files.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { isMissing, syncFolder, unlessMissing } from '@holdfast/base/files';
 import type { ObjectStore, WriteOptions } from './object-store.ts';
 
 const UNFINISHED = 'unfinished';

@@ -1,10 +1,7 @@
 /** The JSON API of Google Cloud Storage (https://cloud.google.com/storage/docs/request-preconditions). Its S3 API has no conditional writes. */
 import { createHash, sign } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Environment } from '../../../base/src/environment.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { OperationError, parseJson, valueAt, type Environment } from '@holdfast/base';
 import { bearerTokens, formRequest, type TokenSource } from './access-token.ts';
 import { md5, urlOf, type Bucket, type Write } from './bucket-store.ts';
 import {

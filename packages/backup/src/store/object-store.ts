@@ -1,5 +1,5 @@
 /** Where an archive's objects are kept: a folder or a bucket. Objects are never changed once they exist. */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 
 export interface WriteOptions {
   /** With a signal, a store that fails is tried again for minutes. */

@@ -1,6 +1,6 @@
 /** Chooses the store for a location. The code for a vendor is loaded only when it is needed. */
+import type { Environment } from '@holdfast/base';
 import { vendorOf } from './location.ts';
-import type { Environment } from '../../../base/src/environment.ts';
 import type { Bucket } from './bucket-store.ts';
 import { FolderStore } from './folder-store.ts';
 import type { ObjectStore } from './object-store.ts';

@@ -1,7 +1,6 @@
 /** The API of S3 (https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html), which R2 and Backblaze B2 have too. */
 import { AwsV4Signer } from 'aws4fetch';
-import type { Environment } from '../../../base/src/environment.ts';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError, type Environment } from '@holdfast/base';
 import { md5, urlOf, type Bucket, type Write } from './bucket-store.ts';
 import {
   Refusal,

@@ -4,13 +4,16 @@ import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import https from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { rootCertificates } from 'node:tls';
-import { restartDelay } from '../../../base/src/backoff.ts';
-import { defined } from '../../../base/src/defined.ts';
-import type { Environment } from '../../../base/src/environment.ts';
-import { errorCode, messageOf, OperationError } from '../../../base/src/errors.ts';
-import { proxyFor } from '../../../base/src/proxy.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import { connectionPool } from '../../../base/src/tunnel.ts';
+import {
+  defined,
+  errorCode,
+  messageOf,
+  OperationError,
+  restartDelay,
+  sleepOrThrow,
+  type Environment,
+} from '@holdfast/base';
+import { connectionPool, proxyFor } from '@holdfast/base/network';
 import { Locked } from './object-store.ts';
 
 export interface StoreRequest {

@@ -3,16 +3,17 @@
  * difference that the drill has made raises no alarm and starts no base backup.
  */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { portableDefinition, type DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
-import { checksumOf, COMPARING_SESSION, rangesOf } from '../../../mariadb/src/compare/checksums.ts';
+import { connectionOptions, DRILL_SCHEMA } from '@holdfast/mariadb';
+import { portableDefinition, type DigestLine } from '@holdfast/mariadb-ha/backup';
 import {
+  checksumOf,
+  COMPARING_SESSION,
   describeTable,
   listTables,
   objectDefinitions,
+  rangesOf,
   type Queryable,
-} from '../../../mariadb/src/compare/read-objects.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+} from '@holdfast/mariadb/compare';
 import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { SECRET_CHANGE } from '../drill-table.ts';

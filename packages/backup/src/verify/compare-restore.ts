@@ -1,18 +1,26 @@
 /** Compares a restored server with the digest of the live database at the same position. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { printable } from '../../../base/src/format.ts';
-import { hasSnapshot, portableDefinition, type DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
-import type { OmittedTable } from '../../../mariadb-ha/src/backup/omitted-tables.ts';
-import { checksumOf, COMPARING_SESSION, isSameChecksum } from '../../../mariadb/src/compare/checksums.ts';
-import type { ComparedTable, ListedTable } from '../../../mariadb/src/compare/compared-table.ts';
-import { describeRange, type KeyRange } from '../../../mariadb/src/compare/key-range.ts';
+import { OperationError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
 import {
+  hasSnapshot,
+  portableDefinition,
+  type DigestLine,
+  type OmittedTable,
+} from '@holdfast/mariadb-ha/backup';
+import {
+  checksumOf,
+  COMPARING_SESSION,
+  describeRange,
   describeTable,
   differingObjects,
+  isSameChecksum,
   listTables,
   objectDefinitions,
-} from '../../../mariadb/src/compare/read-objects.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+  type ComparedTable,
+  type KeyRange,
+  type ListedTable,
+} from '@holdfast/mariadb/compare';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { Work } from '../restore/work.ts';
 import type { Finding } from './judge-findings.ts';
 

@@ -1,7 +1,7 @@
 /** Compares the latest snapshot of each volume with the live files, by content. */
 import { createHash } from 'node:crypto';
-import { withoutGarbage } from '../../../base/src/buffer-garbage.ts';
-import { counted } from '../../../base/src/format.ts';
+import { withoutGarbage } from '@holdfast/base/files';
+import { counted } from '@holdfast/base/text';
 import type { Archive } from '../archive/archive.ts';
 import type { Work } from '../restore/work.ts';
 import { isKnown, isUntouched, pathText, type FileEntry } from '../volumes/files/file-entry.ts';

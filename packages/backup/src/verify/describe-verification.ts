@@ -1,5 +1,5 @@
 /** Says what a verification has shown. It says "verified" only of a restore that equals the live data. Pure. */
-import { counted } from '../../../base/src/format.ts';
+import { counted } from '@holdfast/base/text';
 import type { Verification } from '../archive/format.ts';
 
 /** Only the fields of `Verification` are stored, because the others can have keys and names of files. */

@@ -2,10 +2,9 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { printable } from '../../../base/src/format.ts';
-import type { BackupServer } from '../../../mariadb-ha/src/backup/backup-server.ts';
-import type { DigestLine } from '../../../mariadb-ha/src/backup/live-digest.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import type { BackupServer, DigestLine } from '@holdfast/mariadb-ha/backup';
 import type { Archive, Entry } from '../archive/archive.ts';
 import type { Base, Point } from '../archive/format.ts';
 import { endOf, History, type Route } from '../archive/history.ts';

@@ -1,5 +1,5 @@
 /** Tells real differences from those that come of reading the live database while it changed. Pure. */
-import type { Transaction } from '../../../mariadb-ha/src/backup/binlog-events.ts';
+import type { Transaction } from '@holdfast/mariadb-ha/backup';
 import { mentions } from '../archive/dependent-statements.ts';
 
 export interface Finding {

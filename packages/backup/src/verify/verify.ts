@@ -1,10 +1,9 @@
 /** Proves that the archive restores to what the live database and volumes have. */
 import { join } from 'node:path';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { counted, listed, printable } from '../../../base/src/format.ts';
-import { withoutQuotes } from '../../../base/src/quoted-text.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { counted, listed, printable, withoutQuotes } from '@holdfast/base/text';
+import { quotedName, quotingMessageOf } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import { compactTime, verificationSchema, type Verification } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
@@ -28,7 +27,6 @@ import { compareVolumes } from './compare-volumes.ts';
 import type { VerifyResult } from './describe-verification.ts';
 import { fetchDigest, linesOf, NoDigest, type LiveDigest } from './fetch-digest.ts';
 import { Judge, type Finding, type Verdict } from './judge-findings.ts';
-import { quotingMessageOf } from '../../../mariadb/src/server-error.ts';
 
 /** What a check of the database or of the volumes has found. */
 interface Checked extends Partial<Omit<VerifyResult, 'time' | 'problem' | 'verifiedAt'>> {

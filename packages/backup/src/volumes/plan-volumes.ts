@@ -1,5 +1,5 @@
 /** Finds the snapshots that fit a database which is restored to a time. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
+import { messageOf, OperationError } from '@holdfast/base';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { VolumeCheck } from '../archive/format.ts';
 import { holdArchive } from '../archive/retention.ts';

@@ -1,6 +1,6 @@
 /** Restores volumes beside their present files. Until the swap, killing this process changes nothing. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { counted, listed, megabytes } from '../../../base/src/format.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { counted, listed, megabytes } from '@holdfast/base/text';
 import type { Archive } from '../archive/archive.ts';
 import { WrongKey } from '../archive/sealing.ts';
 import type { Work } from '../restore/work.ts';

@@ -1,11 +1,17 @@
 /** A database whose state is a list of rows, with a binary log that can be purged, and the data that restores have replaced. */
 import { Readable } from 'node:stream';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { BackupServer, FollowResult } from '../../../mariadb-ha/src/backup/backup-server.ts';
-import type { LogBatch, LogPosition, LogRead } from '../../../mariadb-ha/src/backup/binlog-scan.ts';
-import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../mariadb-ha/src/backup/restored-data.ts';
+import { sleep } from '@holdfast/base';
+import {
+  restoredPosition,
+  SEQUENCES_PER_RESTORE,
+  transactionsIn,
+  type BackupServer,
+  type FollowResult,
+  type LogBatch,
+  type LogPosition,
+  type LogRead,
+} from '@holdfast/mariadb-ha/backup';
 import { FORMAT, transaction } from '../made-up-log.ts';
-import { transactionsIn } from '../../../mariadb-ha/src/backup/binlog-events.ts';
 
 export interface Data {
   rows: string[];

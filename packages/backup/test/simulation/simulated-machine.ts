@@ -14,7 +14,7 @@ import { nextRestoreNumber } from '../../src/restore/restore-data.ts';
 import type { RestoreTarget } from '../../src/restore/restore-target.ts';
 import type { Work } from '../../src/restore/work.ts';
 import type { ObjectStore } from '../../src/store/object-store.ts';
-import { EPOCH, SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { EPOCH, SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 import { replayed } from '../made-up-log.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
 

@@ -2,9 +2,9 @@
 import { syncBuiltinESMExports } from 'node:module';
 import { Transform } from 'node:stream';
 import zlib from 'node:zlib';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { Locked, unlessLocked, type ObjectStore } from '../../src/store/object-store.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 import type { MemoryStore } from '../made-up-log.ts';
 
 export class SimulatedStore implements ObjectStore {

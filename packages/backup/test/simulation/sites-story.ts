@@ -1,18 +1,12 @@
 /** Two sites with the real backup process, under kills, power cuts, partitions from the store and promotions. */
 import assert from 'node:assert/strict';
-import { sleep } from '../../../base/src/sleep.ts';
-import { randomFrom, type Random } from '../../../testing/src/random.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { History, endOf } from '../../src/archive/history.ts';
 import { replay, SimulatedMachine } from './simulated-machine.ts';
-import { VirtualTime, SimulatedProcess } from '../../../testing/src/virtual-time.ts';
-import {
-  isOpen,
-  type SiteRequest,
-  type SiteResult,
-  type StoredPromotion,
-} from '../../src/site/requests.ts';
+import { VirtualTime, SimulatedProcess } from '@holdfast/testing/virtual-time';
+import { isOpen, type SiteRequest, type SiteResult, type StoredPromotion } from '../../src/site/requests.ts';
 import { ArchiveClock } from '../../src/archive/archive-clock.ts';
-import { messageOf } from '../../../base/src/errors.ts';
 import { nextRestoreNumber } from '../../src/restore/restore-data.ts';
 import { SimulatedStore } from './simulated-store.ts';
 import { MemoryStore } from '../made-up-log.ts';

@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test';
 import { FenceKeeper } from '../../src/site/fence-keeper.ts';
 import { PromotionKeeper } from '../../src/site/promotion-keeper.ts';
 import { Archive } from '../../src/archive/archive.ts';
-import { randomFrom } from '../../../testing/src/random.ts';
+import { randomFrom } from '@holdfast/testing/random';
 import type { EntryHeader } from '../../src/archive/format.ts';
 import { type SiteFault, SITE_FAULTS, SitesStory } from './sites-story.ts';
 import { compressSynchronously } from './simulated-store.ts';

@@ -3,6 +3,7 @@
  * database's own history, and never from the archive.
  */
 import assert from 'node:assert/strict';
+import { messageOf, sleep, UserError } from '@holdfast/base';
 import { DamagedArchive } from '../../src/archive/archive.ts';
 import { mergedName, RANGE_ENTRIES, rangeOf } from '../../src/archive/format.ts';
 import { History } from '../../src/archive/history.ts';
@@ -11,17 +12,10 @@ import { mergeRange } from '../../src/archive/merge-log.ts';
 import { holdArchive } from '../../src/archive/retention.ts';
 import { takeOver, takeOverLater } from '../../src/archive/take-over.ts';
 import { shownWindows } from '../../src/archive/windows.ts';
-import {
-  provesUndo,
-  discardEarlier,
-  endOfReplaced,
-  undoTo,
-} from '../../src/restore/replaced-data.ts';
+import { provesUndo, discardEarlier, endOfReplaced, undoTo } from '../../src/restore/replaced-data.ts';
 import { parseTarget, type RestoreTarget } from '../../src/restore/restore-target.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { SimulatedProcess, VirtualTime } from '../../../testing/src/virtual-time.ts';
-import { randomFrom, type Random } from '../../../testing/src/random.ts';
+import { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-time';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { MemoryStore } from '../made-up-log.ts';
 import { KEEP, SimulatedMachine } from './simulated-machine.ts';
 import { SimulatedStore } from './simulated-store.ts';

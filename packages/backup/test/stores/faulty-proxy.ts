@@ -1,6 +1,6 @@
 /** Stands between a client and any store, and injects the faults that real ones have. */
 import { buffer } from 'node:stream/consumers';
-import { sendRequest } from '../../../base/src/http-request.ts';
+import { sendRequest } from '@holdfast/base/network';
 import { serve, type Loopback, type Received, type Response } from './loopback.ts';
 
 export const FAULTS = ['throttled', 'unreachable', 'response lost', 'cut halfway', 'error in a 200'] as const;

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openStore } from '../../src/store/open-store.ts';
-import { makeCertificate } from '../../../testing/src/certificates.ts';
+import { makeCertificate } from '@holdfast/testing/certificates';
 import { serve, type Received } from './loopback.ts';
 
 /** Returns the requests for tokens that three requests to a store cause. The store demands the latest token. */

@@ -9,7 +9,7 @@ import { after, describe, test } from 'node:test';
 import { Archive } from '../../src/archive/archive.ts';
 import type { ObjectStore } from '../../src/store/object-store.ts';
 import { openStore } from '../../src/store/open-store.ts';
-import { freePort } from '../../../testing/src/free-port.ts';
+import { freePort } from '@holdfast/testing/free-port';
 import { BUCKET, S3Server } from '../s3-server.ts';
 import { contentOf, keepsTheContract, large, worksUnderLock } from './contract.ts';
 import { faultyProxy } from './faulty-proxy.ts';

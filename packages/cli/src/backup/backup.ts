@@ -1,21 +1,22 @@
 /** `holdfast backup status`, `list`, `now`, `verify` and `key`. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { isBucket } from '../../../backup/src/store/location.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { identitiesIn } from '../../../backup/src/archive/keys.ts';
-import { describeRequests } from '../../../backup/src/archiver/request-rate.ts';
-import type { CheckedStatus } from '../../../backup/src/report.ts';
-import { restorableSentence } from '../../../backup/src/messages.ts';
-import { volumeSettings } from '../../../engine/src/platform/backup-settings.ts';
-import { describeVerification, isVerified } from '../../../backup/src/verify/describe-verification.ts';
-import type { VolumeSummary } from '../../../backup/src/volumes/snapshots/snapshots.ts';
-import type { SnapshotSummary } from '../../../backup/src/volumes/snapshots/take-snapshot.ts';
-import { errorCode, EXIT_FAILED, messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { fileText } from '../../../base/src/file-text.ts';
-import { counted, duration, megabytes, timeText } from '../../../base/src/format.ts';
-import { noBackup, type BackupAccess } from '../../../client/src/backup/backup-access.ts';
-import { connect } from '../../../client/src/connect.ts';
+import { identitiesIn, type SnapshotSummary, type VolumeSummary } from '@holdfast/backup';
+import { isBucket } from '@holdfast/backup/options';
+import {
+  describeRequests,
+  describeVerification,
+  isVerified,
+  restorableSentence,
+  type CheckedStatus,
+} from '@holdfast/backup/status';
+import { errorCode, EXIT_FAILED, messageOf, OperationError, UserError } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
+import { counted, duration, megabytes, timeText } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import { noBackup, type BackupAccess } from '@holdfast/client/backup';
+import { volumeSettings } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { tellOfLockWaits } from '../display/database-causes.ts';

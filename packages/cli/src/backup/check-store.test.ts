@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { POD_IS_WAITING } from '../../../backup/src/messages.ts';
-import { observedBackup, reportText } from '../../../backup/src/report.ts';
-import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
+import { observedBackup, POD_IS_WAITING, reportText } from '@holdfast/backup/status';
+import type { Rollout } from '@holdfast/kubernetes/deploy';
 import type { CommandContext } from '../command.ts';
 import { checkStore } from './check-store.ts';
 

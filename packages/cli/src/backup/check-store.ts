@@ -1,9 +1,7 @@
 /** Lets a `deploy` that names a new object store end only once the backup pod has written to it, from inside the cluster. */
-import { isStagingCopy, POD_IS_WAITING } from '../../../backup/src/messages.ts';
-import { EXIT_FAILED } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { Deployed } from '../../../kubernetes/src/client/deploy.ts';
-import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
+import { isStagingCopy, POD_IS_WAITING } from '@holdfast/backup/status';
+import { EXIT_FAILED, pollUntil } from '@holdfast/base';
+import type { Deployed, Rollout } from '@holdfast/kubernetes/deploy';
 import type { CommandContext } from '../command.ts';
 import { print } from '../display/output.ts';
 

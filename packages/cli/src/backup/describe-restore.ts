@@ -1,11 +1,8 @@
 /** Says what a restore is about to do. Pure. */
-import type { DependentStatement } from '../../../backup/src/archive/dependent-statements.ts';
-import { describeOmitted } from '../../../backup/src/messages.ts';
-import type { RestoreResult } from '../../../backup/src/operations.ts';
-import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
-import type { VolumeChoice, VolumesPlan } from '../../../backup/src/volumes/plan-volumes.ts';
-import { counted, listed, printable, timeText } from '../../../base/src/format.ts';
-import { shownStatement } from '../../../migrator/src/migration-failure.ts';
+import type { RestorePlan, RestoreResult, VolumeChoice, VolumesPlan } from '@holdfast/backup';
+import { describeOmitted, type DependentStatement } from '@holdfast/backup/status';
+import { counted, listed, printable, timeText } from '@holdfast/base/text';
+import { shownStatement } from '@holdfast/migrator';
 
 export function describePoint({ time, before }: RestorePlan): string {
   return before === undefined ? timeText(time) : `just before ${shown(before)}, at ${timeText(time)}`;

@@ -1,6 +1,6 @@
-import { sleep } from '../../../base/src/sleep.ts';
-import { connect } from '../../../client/src/connect.ts';
-import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
+import { sleep } from '@holdfast/base';
+import { connect } from '@holdfast/client';
+import type { Rollout } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { followRollout } from '../display/follow-rollout.ts';
 

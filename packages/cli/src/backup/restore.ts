@@ -1,21 +1,18 @@
 /** `holdfast restore` goes back to an earlier state, recovers a table, makes a staging copy, or brings an installation back. */
-import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
-import { createInterface } from 'node:readline/promises';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../../backup/src/store/location.ts';
-import { parseTarget, type RestoreTarget } from '../../../backup/src/restore/restore-target.ts';
-import type { VolumeChoice } from '../../../backup/src/volumes/plan-volumes.ts';
-import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
-import { counted, timeText } from '../../../base/src/format.ts';
-import { recordRestore } from '../../../client/src/backup/record-restore.ts';
+import { parseTarget, type RestorePlan, type RestoreTarget, type VolumeChoice } from '@holdfast/backup';
+import { BUCKET_URLS, LOCATION_PATTERN } from '@holdfast/backup/options';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { counted, timeText } from '@holdfast/base/text';
+import { connect, onPlatform, targetFlags } from '@holdfast/client';
 import {
   flagsOfCopy,
   planRestore,
   planSecrets,
+  recordRestore,
   type FinishedRestore,
   type PlannedRestore,
-} from '../../../client/src/backup/restore.ts';
-import { connect, onPlatform } from '../../../client/src/connect.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
+} from '@holdfast/client/backup';
+import { createInterface } from 'node:readline/promises';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';

@@ -1,6 +1,6 @@
 /** Lets a command that has run migrations end only when the archive has their values. */
-import { inexactSentence } from '../../../backup/src/messages.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
+import { inexactSentence } from '@holdfast/backup/status';
+import type { Status } from '@holdfast/engine/status';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print } from '../display/output.ts';
 
@@ -24,7 +24,7 @@ export async function settleBackup<Known extends Status>(
     SILENCE_MS,
   );
   try {
-    const { connect } = await import('../../../client/src/connect.ts');
+    const { connect } = await import('@holdfast/client');
     const { inexact, omitted } = await (
       await (await connect(targetOf(options, context))).backup()
     ).run('settle', {});

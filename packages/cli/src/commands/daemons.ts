@@ -1,5 +1,5 @@
 /** Defines the long-running processes that `up` or a cluster starts. They are left out of `--help`. */
-import { withSmallHeap } from '../../../base/src/small-heap.ts';
+import { withSmallHeap } from '@holdfast/base/processes';
 import type { AddCommand, CommonOptions } from '../command.ts';
 
 interface ControllerOptions extends CommonOptions {
@@ -10,17 +10,17 @@ export function addDaemons(addCommand: AddCommand): void {
   const add: AddCommand = (usage, about, action) => addCommand(usage, about, action, { hidden: true });
   add<ControllerOptions>('controller', 'run the controller without a terminal', async (c, o) =>
     o.cluster === true
-      ? (await withSmallHeap(import('../../../kubernetes/src/daemon/operator/main.ts'))).clusterController(c)
-      : (await withSmallHeap(import('../../../machine/src/daemon/main.ts'))).controller(o.app, c),
+      ? (await withSmallHeap(import('@holdfast/kubernetes/operator'))).clusterController(c)
+      : (await withSmallHeap(import('@holdfast/machine/controller'))).controller(o.app, c),
   ).option('--cluster', 'run as the Kubernetes operator, in a pod');
   add(
     'watchdog <version>',
     'replace the controller if it hangs, on a machine',
     async (c, o, [version = '']) =>
-      (await import('../../../machine/src/daemon/examine-controller.ts')).examineController(o.app, version, c),
+      (await import('@holdfast/machine/controller')).examineController(o.app, version, c),
   );
   add('router', 'run a router, in its pod', async (c) =>
-    (await withSmallHeap(import('../../../kubernetes/src/daemon/router/main.ts'))).router(c),
+    (await withSmallHeap(import('@holdfast/kubernetes/router'))).router(c),
   );
   add('agent', 'run and supervise a database server', async (c) =>
     (await withSmallHeap(import('../daemon/agent.ts'))).agent(c),
@@ -29,12 +29,12 @@ export function addDaemons(addCommand: AddCommand): void {
     (await withSmallHeap(import('../daemon/sql-proxy.ts'))).sqlProxy(c),
   );
   add('drain', "delay a pod's shutdown until its users have left, as a sidecar", async (c) =>
-    (await withSmallHeap(import('../../../kubernetes/src/daemon/drain/main.ts'))).drain(c),
+    (await withSmallHeap(import('@holdfast/kubernetes/sidecar'))).drain(c),
   );
   add('sidecar', "keep a pod's database connections open, and drain it if it is stateful", async (c) =>
-    (await withSmallHeap(import('../../../kubernetes/src/daemon/sidecar/main.ts'))).sidecar(c),
+    (await withSmallHeap(import('@holdfast/kubernetes/sidecar'))).sidecar(c),
   );
   add('load', 'run the virtual users of capacity and drill, in a pod', async (c) =>
-    (await import('../../../drills/src/load/daemon/main.ts')).load(c),
+    (await import('@holdfast/drills/load')).load(c),
   );
 }

@@ -1,5 +1,5 @@
 /** Defines the `holdfast migrate` commands. */
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { AddCommand, CommandContext, CommonOptions } from '../command.ts';
 import type { LocatedMigrations } from '../migrate/application-database.ts';
 import type { MigrateLintOptions } from '../migrate/migrate-lint.ts';

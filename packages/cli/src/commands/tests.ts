@@ -1,6 +1,6 @@
 /** Defines the commands that test a running application. */
 import { InvalidArgumentError, Option } from 'commander';
-import { MOST_USERS } from '../../../drills/src/load/scenario/scenario.ts';
+import { MOST_USERS } from '@holdfast/drills/capacity';
 import type { CapacityOptions } from '../capacity.ts';
 import type { AddCommand } from '../command.ts';
 import type { DrillOptions } from '../drill.ts';

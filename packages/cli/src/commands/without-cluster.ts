@@ -1,6 +1,6 @@
 /** The counterpart of `onCluster`, for commands that cannot act on a cluster. */
 import { Option, type Command } from 'commander';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /**
  * Makes `--context` an error that explains itself, instead of an unknown option.

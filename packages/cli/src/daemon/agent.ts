@@ -1,19 +1,21 @@
 /** `holdfast agent` is the main process of a database pod. It supervises MariaDB and serves the probes. */
-import { EXIT_FAILED } from '../../../base/src/errors.ts';
-import { createLogger, type Log } from '../../../base/src/log.ts';
-import { groupCertificate } from '../../../mariadb-ha/src/agent/account-files.ts';
-import { activityApi } from '../../../mariadb-ha/src/agent/activity-api.ts';
-import { agentApi, serveAgentApi } from '../../../mariadb-ha/src/agent/agent-api.ts';
-import { agentSettings, type Membership } from '../../../mariadb-ha/src/agent/agent-settings.ts';
-import { DatabaseAgent } from '../../../mariadb-ha/src/agent/database-agent.ts';
-import { checkMember } from '../../../mariadb-ha/src/agent/proxy-checks.ts';
-import type { Exchange, Routes } from '../../../mariadb-ha/src/agent/routes.ts';
-import { FileLeaseStore } from '../../../mariadb-ha/src/cluster/file-lease-store.ts';
-import type { Coordination } from '../../../mariadb-ha/src/cluster/lease-store.ts';
-import { pathForFolder } from '../../../mariadb/src/server/installed-series.ts';
-import { PREFLIGHT_VARIABLE } from '../../../mariadb-ha/src/server/preflight-request.ts';
-import { ADDRESS_PATH } from '../../../kubernetes/src/platform/objects/sql-proxy-settings.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
+import { createLogger, EXIT_FAILED, type DaemonContext, type Log } from '@holdfast/base';
+import { ADDRESS_PATH } from '@holdfast/kubernetes/daemons';
+import {
+  activityApi,
+  agentApi,
+  agentSettings,
+  checkMember,
+  DatabaseAgent,
+  groupCertificate,
+  serveAgentApi,
+  type Exchange,
+  type Membership,
+  type Routes,
+} from '@holdfast/mariadb-ha/agent';
+import { FileLeaseStore, type Coordination } from '@holdfast/mariadb-ha/cluster';
+import { PREFLIGHT_VARIABLE } from '@holdfast/mariadb-ha/server';
+import { pathForFolder } from '@holdfast/mariadb/server';
 import { databasePreflight } from './database-preflight.ts';
 
 /**
@@ -82,7 +84,7 @@ async function coordinationOf(
   signal: AbortSignal,
 ): Promise<Coordination> {
   if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
-  const { podLease } = await import('../../../kubernetes/src/platform/database/pod-lease.ts');
+  const { podLease } = await import('@holdfast/kubernetes/daemons');
   const store = await podLease(lease.configMap, { env, log, signal });
   void store.announce({ id: self, address: lease.address }, signal);
   return { store, addressOf: (id) => (id === self ? lease.address : store.addressOf(id)) };

@@ -2,21 +2,26 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { BackupService } from '../../../backup/src/archiver/backup-service.ts';
-import { backupProcess, serveControl } from '../../../backup/src/archiver/control.ts';
-import type { Installation } from '../../../backup/src/installation.ts';
-import type { OperationCalls, OperationName } from '../../../backup/src/operations.ts';
-import { REPORT_INTERVAL, reportText, type BackupStatus } from '../../../backup/src/report.ts';
-import { SETTINGS_VARIABLE, type BackupSettings } from '../../../backup/src/settings.ts';
-import { serve } from '../../../base/src/calls/serve.ts';
-import { textIn } from '../../../base/src/environment.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { replaceFile } from '../../../base/src/files.ts';
-import { createLogger, type Log } from '../../../base/src/log.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { serveLive } from '../../../base/src/liveness/live-server.ts';
-import { LIVE_PORT } from '../../../kubernetes/src/platform/objects/own-probes.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
+import {
+  backupProcess,
+  serveControl,
+  type Installation,
+  type OperationCalls,
+  type OperationName,
+} from '@holdfast/backup';
+import { BackupService } from '@holdfast/backup/process';
+import {
+  REPORT_INTERVAL,
+  reportText,
+  SETTINGS_VARIABLE,
+  type BackupSettings,
+  type BackupStatus,
+} from '@holdfast/backup/status';
+import { createLogger, messageOf, sleep, textIn, type DaemonContext, type Log } from '@holdfast/base';
+import { serve } from '@holdfast/base/calls';
+import { replaceFile } from '@holdfast/base/files';
+import { serveLive } from '@holdfast/base/liveness';
+import { LIVE_PORT } from '@holdfast/kubernetes/daemons';
 
 /** How often the state is checked for a change, and how often progress is passed on, in ms. */
 const STATE_POLL = 100;
@@ -37,7 +42,7 @@ export async function backupServe(context: DaemonContext): Promise<number> {
   const service =
     installation.settings.site === undefined
       ? new BackupService(installation, log)
-      : new (await import('../../../backup/src/site/site-service.ts')).SiteService(installation, log);
+      : new (await import('@holdfast/backup/process')).SiteService(installation, log);
   using servers = new DisposableStack();
   servers.use(await serveControl(service, installation.socket));
   // The controller of a machine makes the same call itself.
@@ -57,15 +62,15 @@ function isInPod(env: DaemonContext['env']): boolean {
 async function placeOf({ env, cwd }: DaemonContext): Promise<Place> {
   const settings = JSON.parse(textIn(env, SETTINGS_VARIABLE)) as BackupSettings;
   if (isInPod(env)) {
-    const { podClient, podInstallation } = await import('../../../kubernetes/src/platform/backup/pod-installation.ts');
+    const { podClient, podInstallation } = await import('@holdfast/kubernetes/daemons');
     const client = await podClient(env);
     const installation = podInstallation(settings, env, client);
     return { installation, report: installation.report, [Symbol.dispose]: () => client.close() };
   }
   const [{ machineInstallation }, { backupFiles }, { stateFolder }] = await Promise.all([
-    import('../../../machine/src/platform/backup/machine-installation.ts'),
-    import('../../../machine/src/platform/backup/backup-files.ts'),
-    import('../../../machine/src/platform/state/state-folder.ts'),
+    import('@holdfast/machine/daemons'),
+    import('@holdfast/machine/daemons'),
+    import('@holdfast/machine/drills'),
   ]);
   const state = stateFolder(dirname(cwd));
   const installation = machineInstallation(state, settings, env);
@@ -114,7 +119,7 @@ async function keepReporting(
 
 /** Serves one call on stdin and stdout. Kubernetes closes stdin when the client is gone, which interrupts it. */
 export async function backupOperation(context: DaemonContext): Promise<number> {
-  const { OPERATIONS, runOperation } = await import('../../../backup/src/operations.ts');
+  const { OPERATIONS, runOperation } = await import('@holdfast/backup');
   using place = await placeOf(context);
   const gone = new AbortController();
   const signal = AbortSignal.any([gone.signal, context.interrupted]);

@@ -1,8 +1,7 @@
 /** The process of the preflight Job, which checks a database image and its settings against the running servers. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { agentStateSchema } from '../../../mariadb-ha/src/agent/agent-state.ts';
-import { preflightSchema } from '../../../mariadb-ha/src/server/preflight-request.ts';
-import { preflight } from '../../../mariadb-ha/src/server/preflight.ts';
+import { OperationError } from '@holdfast/base';
+import { preflight, preflightSchema } from '@holdfast/mariadb-ha/server';
+import { agentStateSchema } from '@holdfast/mariadb-ha/status';
 
 const AGENT_TIMEOUT_MS = 10_000;
 

@@ -1,11 +1,7 @@
 /** `holdfast ledger serve` runs a ledger process, on a machine or in a pod. */
-import { UserError } from '../../../base/src/errors.ts';
-import { createLogger } from '../../../base/src/log.ts';
-import { checkpointFolder } from '../../../ledger/src/checkpoint-folder.ts';
-import type { CheckpointStore } from '../../../ledger/src/checkpoint-store.ts';
-import { ledgerSettings } from '../../../ledger/src/service/ledger-settings.ts';
-import { runLedger } from '../../../ledger/src/service/run-ledger.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
+import { createLogger, UserError, type DaemonContext } from '@holdfast/base';
+import { checkpointFolder, type CheckpointStore } from '@holdfast/ledger/checkpoints';
+import { ledgerSettings, runLedger } from '@holdfast/ledger/service';
 
 /** Runs until it is signalled. */
 export async function ledgerServe(context: DaemonContext): Promise<number> {
@@ -19,7 +15,7 @@ export async function ledgerServe(context: DaemonContext): Promise<number> {
 async function checkpointsIn({ env }: DaemonContext): Promise<CheckpointStore> {
   const { HOLDFAST_LEDGER_CHECKPOINTS: folder, HOLDFAST_LEDGER_CONFIG_MAP: map } = env;
   if (map !== undefined) {
-    const { podCheckpoints } = await import('../../../kubernetes/src/platform/ledger-checkpoints.ts');
+    const { podCheckpoints } = await import('@holdfast/kubernetes/daemons');
     return podCheckpoints(env, map);
   }
   if (folder !== undefined) return checkpointFolder(folder);

@@ -1,28 +1,26 @@
 /** `holdfast sql-proxy` is the SQL proxy of an application on a machine. */
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { listenOnSocket } from '../../../base/src/calls/http.ts';
-import { serve } from '../../../base/src/calls/serve.ts';
-import { textIn } from '../../../base/src/environment.ts';
-import { createLogger } from '../../../base/src/log.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import { rankQueries } from '../../../mariadb/src/activity/query-ranking.ts';
-import { QueryStore } from '../../../mariadb/src/activity/query-store.ts';
-import { parseAccounts, readAccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
-import { passwordHashes, type PasswordHashes } from '../../../sql-proxy/src/protocol/handshake.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { DRAIN_TIMING, singleServerFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
-import type { AgentAddress, Role } from '../../../sql-proxy/src/routing/news.ts';
-import { remoteNews } from '../../../sql-proxy/src/routing/remote-news.ts';
-import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
-import { SqlProxy } from '../../../sql-proxy/src/sql-proxy.ts';
+import { createLogger, pollUntil, textIn, type DaemonContext } from '@holdfast/base';
+import { listenOnSocket, serve } from '@holdfast/base/calls';
 import {
   START_VARIABLE,
   type ProxyControl,
   type ProxyStart,
   type ProxyTarget,
-} from '../../../machine/src/platform/database/sql-proxy-control.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
+} from '@holdfast/machine/daemons';
+import type { Account } from '@holdfast/mariadb';
+import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/agent';
+import { QueryStore, rankQueries } from '@holdfast/mariadb/activity';
+import { passwordHashes, SqlProxy, type PasswordHashes } from '@holdfast/sql-proxy';
+import {
+  DRAIN_TIMING,
+  remoteNews,
+  Routes,
+  singleServerFeed,
+  type AgentAddress,
+  type Role,
+} from '@holdfast/sql-proxy/routing';
 
 const HOST = '127.0.0.1';
 /** This address stands for the news that the proxy makes itself, because a single server has no agent. */

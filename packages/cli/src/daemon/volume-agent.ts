@@ -1,13 +1,10 @@
 /** The process in a volume agent's pod. */
 import { once } from 'node:events';
-import { LocalVolume } from '../../../backup/src/volumes/files/local-volume.ts';
-import { volumeServer } from '../../../backup/src/volumes/files/volume-api.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { serveLive } from '../../../base/src/liveness/live-server.ts';
-import { groupCertificate } from '../../../mariadb-ha/src/agent/account-files.ts';
-import { LIVE_PORT } from '../../../kubernetes/src/platform/objects/own-probes.ts';
-import { AGENT_MOUNTS, AGENT_PORT } from '../../../kubernetes/src/platform/volumes/agent-protocol.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
+import { LocalVolume, volumeServer } from '@holdfast/backup/volumes';
+import { OperationError, type DaemonContext } from '@holdfast/base';
+import { serveLive } from '@holdfast/base/liveness';
+import { AGENT_MOUNTS, AGENT_PORT, LIVE_PORT } from '@holdfast/kubernetes/daemons';
+import { groupCertificate } from '@holdfast/mariadb-ha/agent';
 
 /** Runs until it is signalled. */
 export async function volumeAgent({ interrupted }: DaemonContext): Promise<number> {

@@ -1,5 +1,5 @@
-import { backupWarnings } from '../../../client/src/problems.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { backupWarnings } from '@holdfast/client';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print } from './output.ts';
 

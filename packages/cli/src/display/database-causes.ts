@@ -2,11 +2,9 @@
  * Adds what only the database knows to a command's progress: who holds up a migration or a backup, and which statements a rolled-back
  * canary ran more slowly. It says nothing if the user may not ask, or the database does not respond.
  */
-import type { Target } from '../../../client/src/app-client.ts';
-import { platformOf } from '../../../client/src/connect.ts';
-import type { LockWait } from '../../../client/src/database/activity-text.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { platformOf, targetFlags, type Target } from '@holdfast/client';
+import type { LockWait } from '@holdfast/client/database';
+import type { AppStatus } from '@holdfast/engine/status';
 
 /** The database is asked this often, and first when the work has lasted this long, in ms. */
 const INTERVAL = 2_000;
@@ -14,8 +12,8 @@ const MOST_STATEMENTS = 3;
 
 export async function lockWaits(target: Target): Promise<LockWait[]> {
   const [{ topOf }, { lockWaitsOf }] = await Promise.all([
-    import('../../../client/src/database/activity.ts'),
-    import('../../../client/src/database/activity-text.ts'),
+    import('@holdfast/client/database'),
+    import('@holdfast/client/database'),
   ]);
   return platformOf(target)
     .activity(target)
@@ -29,8 +27,8 @@ export async function lockWaits(target: Target): Promise<LockWait[]> {
 /** Returns the lines about the statements that are new or slower in the service's latest version. */
 export async function slowerStatements(service: string, target: Target): Promise<string[]> {
   const [{ queriesOf }, { changedQueries }, { changeLines }] = await Promise.all([
-    import('../../../client/src/database/activity.ts'),
-    import('../../../mariadb/src/activity/query-ranking.ts'),
+    import('@holdfast/client/database'),
+    import('@holdfast/mariadb/activity'),
     import('../database-activity.ts'),
   ]);
   const ranking = await platformOf(target)

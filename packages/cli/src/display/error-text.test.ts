@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { OperationError, UserError } from '@holdfast/base';
 import { withCauses } from './error-text.ts';
 
 test('causes are appended to the message, unless it already contains them', () => {

@@ -1,5 +1,5 @@
 /** Formats an error for the terminal. Pure. */
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /** Joins the messages of an error and its causes, leaving out a cause that a message already quotes. */
 export function withCauses(error: unknown): string {

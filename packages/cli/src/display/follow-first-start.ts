@@ -1,8 +1,8 @@
 /** Follows a deployment, and imports `database.initialData` when a new database waits for it. */
-import type { Target } from '../../../client/src/app-client.ts';
-import { isDecided } from '../../../client/src/readiness.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { awaitsInitialData } from '../../../client/src/database/awaits-initial-data.ts';
+import type { Target } from '@holdfast/client';
+import { awaitsInitialData } from '@holdfast/client/database';
+import { isDecided } from '@holdfast/client/operations';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { CommandContext } from '../command.ts';
 
 /** @param follow is called again after an import, which therefore does not count towards its time limit */

@@ -1,9 +1,9 @@
 /** Follows the rollout of an App until it is ready or has clearly failed. */
-import { EXIT_FAILED } from '../../../base/src/errors.ts';
-import { describeProblems, targetFlags } from '../../../client/src/problems.ts';
-import { isDecided } from '../../../client/src/readiness.ts';
-import type { Rollout } from '../../../kubernetes/src/client/rollout.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { EXIT_FAILED } from '@holdfast/base';
+import { describeProblems, targetFlags } from '@holdfast/client';
+import { isDecided } from '@holdfast/client/operations';
+import type { AppStatus } from '@holdfast/engine/status';
+import type { Rollout } from '@holdfast/kubernetes/deploy';
 import { settleBackup } from '../backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { durationOf } from '../duration-option.ts';

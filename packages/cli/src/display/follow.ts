@@ -1,9 +1,8 @@
 /** Polls the status and shows progress. */
-import { OperationError } from '../../../base/src/errors.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { untilOldUsersLeave } from '../../../client/src/readiness.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { OperationError, sleep } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { untilOldUsersLeave } from '@holdfast/client/operations';
+import type { AppStatus } from '@holdfast/engine/status';
 import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { HEALTHY, service } from '../../../engine/test/statuses.ts';
+import { HEALTHY, service } from '@holdfast/engine/testing/statuses';
 import { Progress } from './progress.ts';
 
 test("without a terminal, each of a canary's steps and pauses is printed once", () => {

@@ -2,12 +2,10 @@
  * Shows what each component is waiting for, how long it took and where it listens. On a terminal the lines are redrawn
  * in place. Elsewhere each component is printed once, when it is ready.
  */
-import { withTargetFlags } from '../../../base/src/advice.ts';
-import { duration } from '../../../base/src/format.ts';
-import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '../../../client/src/readiness.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { folded } from '../../../engine/src/controller/problems/problem-text.ts';
-import { describeStep } from '../../../engine/src/scaling/canary/verdict.ts';
+import { withTargetFlags } from '@holdfast/base';
+import { duration } from '@holdfast/base/text';
+import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '@holdfast/client/operations';
+import { describeStep, folded, type AppStatus } from '@holdfast/engine/status';
 import { LiveDisplay } from './live-display.ts';
 import { painter, type Paint } from './render-status.ts';
 

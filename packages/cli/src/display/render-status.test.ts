@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OUTAGE } from '../../../engine/test/statuses.ts';
+import { OUTAGE } from '@holdfast/engine/testing/statuses';
 import { renderStatus } from './render-status.ts';
 
 test('the status begins with the cause, folds long output, and only counts acknowledged warnings', () => {

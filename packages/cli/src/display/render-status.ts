@@ -1,22 +1,35 @@
 /** Formats a status, with one aligned line for each component and instance. Pure. */
 import { styleText } from 'node:util';
-import { notBackedUp } from '../../../backup/src/messages.ts';
-import { describeUnprotected } from '../../../spec/src/unprotected-volumes.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { counted, duration } from '../../../base/src/format.ts';
-import { replicationState, withAlignedPositions } from '../../../client/src/database/members.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { problemsOf } from '../../../engine/src/controller/problems/find-problems.ts';
-import { isFault, type Problem } from '../../../engine/src/controller/problems/order-problems.ts';
-import { causeText, folded, instanceState, problemText } from '../../../engine/src/controller/problems/problem-text.ts';
-import { acknowledgedWarnings, withoutAcknowledged } from '../../../engine/src/controller/problems/standing-warnings.ts';
-import { needsOperator } from '../../../mariadb-ha/src/recovery/data-report.ts';
-import { COMPONENT_NAMES, componentsOf, type Component } from '../../../engine/src/platform/components.ts';
-import type { ContractStatus, InstanceStatus, MemberStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
-import { readyText } from '../../../engine/src/platform/ready-text.ts';
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import type { JobResult, JobStatus } from '../../../engine/src/platform/job-status.ts';
-import { describeResult } from '../../../engine/src/platform/job-results.ts';
+import { notBackedUp } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
+import { counted, duration } from '@holdfast/base/text';
+import { replicationState, withAlignedPositions } from '@holdfast/client/database';
+import {
+  acknowledgedWarnings,
+  causeText,
+  COMPONENT_NAMES,
+  componentsOf,
+  describeResult,
+  folded,
+  instanceState,
+  isFault,
+  problemsOf,
+  problemText,
+  readyText,
+  withoutAcknowledged,
+  type AppStatus,
+  type Component,
+  type ContractStatus,
+  type InstanceStatus,
+  type JobResult,
+  type JobStatus,
+  type MemberStatus,
+  type Problem,
+  type ServiceStatus,
+} from '@holdfast/engine/status';
+import { needsOperator } from '@holdfast/mariadb-ha/status';
+import { describeUnprotected } from '@holdfast/spec';
+import { jobId } from '@holdfast/spec/jobs';
 
 /** Applies a `styleText` format to a text. */
 export type Paint = (format: Parameters<typeof styleText>[0], text: string) => string;

@@ -2,9 +2,9 @@
  * Shows what `up` prints once the application is up: the prefixed output of all processes, and the controller's events.
  */
 import { styleText } from 'node:util';
-import type { LogLine } from '../../../client/src/app-client.ts';
-import type { LocalApp } from '../../../machine/src/client/local-app.ts';
-import type { RunningApplication } from '../../../machine/src/daemon/running-application.ts';
+import type { LogLine } from '@holdfast/client';
+import type { LocalApp } from '@holdfast/machine';
+import type { RunningApplication } from '@holdfast/machine/daemons';
 import type { CommandContext } from '../command.ts';
 
 const COLOURS = ['cyan', 'magenta', 'blue', 'green', 'yellow'] as const;

@@ -1,5 +1,5 @@
 /** Shows the current step of long work: in one line on a terminal, and in a line every few seconds in a log. */
-import type { Target } from '../../../client/src/app-client.ts';
+import type { Target } from '@holdfast/client';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { LiveDisplay } from './live-display.ts';
 

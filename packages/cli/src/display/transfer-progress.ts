@@ -1,5 +1,5 @@
 /** Shows how far a dump or an import has come: in one line on a terminal, and in a line every few seconds in a log. */
-import { duration, megabytes } from '../../../base/src/format.ts';
+import { duration, megabytes } from '@holdfast/base/text';
 import { LiveDisplay } from './live-display.ts';
 
 /** The time between two updates, in ms. */

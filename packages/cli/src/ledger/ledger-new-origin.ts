@@ -2,13 +2,17 @@
  * `holdfast ledger new-origin` lets logs continue from what the database has now. It first names the receipts that this
  * gives up.
  */
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import type { LedgerAccess } from '../../../client/src/app-client.ts';
-import { connectLedger } from '../../../client/src/connect.ts';
-import type { CheckpointStore } from '../../../ledger/src/checkpoint-store.ts';
-import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
-import type { Ledger } from '../../../ledger/src/client/ledger.ts';
-import { lostReceipts, REPAIR, whatChanged, type Divergence } from '../../../ledger/src/divergence.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { connectLedger, type LedgerAccess } from '@holdfast/client';
+import {
+  lostReceipts,
+  parseCheckpoint,
+  REPAIR,
+  whatChanged,
+  type CheckpointStore,
+  type Divergence,
+} from '@holdfast/ledger/checkpoints';
+import type { Ledger } from '@holdfast/ledger/client';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { asUserError } from './ledger.ts';

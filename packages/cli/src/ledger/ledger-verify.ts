@@ -1,23 +1,21 @@
 /** `ledger verify` checks a whole log by its entries, its checkpoints and the public key. */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { EXIT_FAILED, messageOf, UserError } from '../../../base/src/errors.ts';
-import { fileText } from '../../../base/src/file-text.ts';
-import { counted } from '../../../base/src/format.ts';
-import type { LedgerAccess } from '../../../client/src/app-client.ts';
-import { connectLedger } from '../../../client/src/connect.ts';
+import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
+import { counted } from '@holdfast/base/text';
+import { connectLedger, type LedgerAccess } from '@holdfast/client';
 import {
+  isOriginOf,
+  LogCheck,
   openCheckpoint,
   parseCheckpoint,
+  readExport,
   signingKey,
   verifierKey,
   type Checkpoint,
-} from '../../../ledger/src/checkpoint.ts';
-import { LedgerRefusedError } from '../../../ledger/src/client/ledger-error.ts';
-import type { Ledger } from '../../../ledger/src/client/ledger.ts';
-import { readExport } from '../../../ledger/src/exported-log.ts';
-import { LogCheck } from '../../../ledger/src/log-check.ts';
-import { isOriginOf } from '../../../ledger/src/origin.ts';
+} from '@holdfast/ledger/checkpoints';
+import { LedgerRefusedError, type Ledger } from '@holdfast/ledger/client';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { asUserError } from './ledger.ts';

@@ -1,13 +1,16 @@
 /** `holdfast ledger append`, `tail`, `prove`, `checkpoint`, `key` and `erase`. */
 import { isUtf8 } from 'node:buffer';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { printable } from '../../../base/src/format.ts';
-import { connectLedger } from '../../../client/src/connect.ts';
-import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
-import { LedgerConflictError, LedgerRefusedError } from '../../../ledger/src/client/ledger-error.ts';
-import type { Ledger } from '../../../ledger/src/client/ledger.ts';
-import type { Entry } from '../../../ledger/src/entry.ts';
-import { MAX_PAYLOAD_BYTES } from '../../../ledger/src/limits.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import { connectLedger } from '@holdfast/client';
+import { parseCheckpoint } from '@holdfast/ledger/checkpoints';
+import {
+  LedgerConflictError,
+  LedgerRefusedError,
+  MAX_PAYLOAD_BYTES,
+  type Entry,
+  type Ledger,
+} from '@holdfast/ledger/client';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 

@@ -1,10 +1,10 @@
 /** Finds the database for commands that accept either an application or DATABASE_URL and a folder. */
 import { join } from 'node:path';
-import { loadApp } from '../../../spec/src/load.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { localDatabase, type LocalDatabase } from '../../../machine/src/client/local-database.ts';
-import { adminUser, migratorUser } from '../../../mariadb/src/accounts.ts';
+import { UserError } from '@holdfast/base';
+import { localDatabase, type LocalDatabase } from '@holdfast/machine';
+import { adminUser, migratorUser } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { databaseUrl } from './migrate-database.ts';
 

@@ -1,10 +1,8 @@
 /** `holdfast migrate check-tables` lists the tables of a live database that are unsafe on several servers. */
 import type { RowDataPacket } from 'mysql2/promise';
-import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
-import { tablesIn, tablesQuery } from '../../../mariadb/src/tables/read-tables.ts';
-import { describeProblem, tableProblems } from '../../../mariadb/src/tables/table-safety.ts';
-import { readOwnTopology } from '../../../migrator/src/tables/own-topology.ts';
-import { withTarget } from '../../../migrator/src/connection/with-target.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { describeProblem, tableProblems, tablesIn, tablesQuery } from '@holdfast/mariadb/tables';
+import { readOwnTopology, withTarget } from '@holdfast/migrator';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';

@@ -1,12 +1,10 @@
 /** Helpers for the `migrate` commands that work with DATABASE_URL and a folder, without an application. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { separateUrls } from '../../../mariadb/src/connection-url.ts';
-import { isPermanentFailure } from '../../../migrator/src/migration-failure.ts';
-import type { MigrationSet } from '../../../migrator/src/files/migration-set.ts';
-import type { ShadowSettings } from '../../../migrator/src/shadow/perform-dry-run.ts';
-import { readMigrations } from '../../../migrator/src/files/source.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { separateUrls } from '@holdfast/mariadb';
+import { isPermanentFailure, type ShadowSettings } from '@holdfast/migrator';
+import { readMigrations, type MigrationSet } from '@holdfast/migrator/files';
 import type { CommandContext } from '../command.ts';
 import { print } from '../display/output.ts';
 

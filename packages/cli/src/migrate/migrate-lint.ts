@@ -1,13 +1,21 @@
 /** `holdfast migrate lint` shows what the pending migrations would do to the running version. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode, EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
-import { readIfThere } from '../../../base/src/files.ts';
-import { lintMigrations, type LintOptions, type LintReport } from '../../../migrator/src/lint/lint-migrations.ts';
-import { describeReport, githubAnnotations, problemAnnotations } from '../../../migrator/src/lint/lint-report.ts';
-import { parseRecording, recordingName, type StatementRecording } from '../../../migrator/src/lint/recording.ts';
-import { InvalidMigrations } from '../../../migrator/src/migration-failure.ts';
-import { readMigrations } from '../../../migrator/src/files/source.ts';
+import { errorCode, EXIT_FAILED, UserError } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { InvalidMigrations } from '@holdfast/migrator';
+import { readMigrations } from '@holdfast/migrator/files';
+import {
+  describeReport,
+  githubAnnotations,
+  lintMigrations,
+  parseRecording,
+  problemAnnotations,
+  recordingName,
+  type LintOptions,
+  type LintReport,
+  type StatementRecording,
+} from '@holdfast/migrator/lint';
 import type { CommandContext } from '../command.ts';
 import { EXIT_UNTRIED, print, printJson } from '../display/output.ts';
 import { shadowSettings } from './migrate-database.ts';

@@ -1,9 +1,14 @@
 /** `holdfast migrate plan` and `verify` preview the pending migrations and check the schema for drift. */
-import { EXIT_FAILED } from '../../../base/src/errors.ts';
-import { previewMigrations, type Preview, type PreviewedStatement } from '../../../migrator/src/preview.ts';
-import { describeDifference } from '../../../migrator/src/schema/schema-difference.ts';
-import { readMigrations } from '../../../migrator/src/files/source.ts';
-import { verifySchema, type Verification } from '../../../migrator/src/verify.ts';
+import { EXIT_FAILED } from '@holdfast/base';
+import {
+  describeDifference,
+  previewMigrations,
+  verifySchema,
+  type Preview,
+  type PreviewedStatement,
+  type Verification,
+} from '@holdfast/migrator';
+import { readMigrations } from '@holdfast/migrator/files';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, readSet, shadowSettings } from './migrate-database.ts';

@@ -1,20 +1,18 @@
 /** `holdfast migrate record` records the statements that the running version sends, for `migrate lint`. */
 import { join } from 'node:path';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { serviceOf } from '../../../mariadb/src/accounts.ts';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { serviceOf } from '@holdfast/mariadb';
 import {
   mergedRecordings,
   parseRecording,
   recordingName,
   recordingText,
-  type RecordedStatement,
-  type StatementRecording,
-} from '../../../migrator/src/lint/recording.ts';
-import {
   recordStatements,
+  type RecordedStatement,
   type RecordProgress,
   type StatementRecord,
-} from '../../../migrator/src/record/record-statements.ts';
+  type StatementRecording,
+} from '@holdfast/migrator/lint';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { durationOf } from '../duration-option.ts';

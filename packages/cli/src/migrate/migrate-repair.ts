@@ -1,9 +1,7 @@
 /** `holdfast migrate repair` records a person's decision on whether an interrupted statement took effect. */
-import { UserError } from '../../../base/src/errors.ts';
-import { canonical } from '../../../migrator/src/files/file-names.ts';
-import { ownName } from '../../../migrator/src/locks/lease.ts';
-import { describeProgress } from '../../../migrator/src/progress.ts';
-import { repairMigration } from '../../../migrator/src/repair.ts';
+import { UserError } from '@holdfast/base';
+import { describeProgress, ownName, repairMigration } from '@holdfast/migrator';
+import { canonical } from '@holdfast/migrator/files';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';

@@ -1,12 +1,7 @@
 /** `holdfast migrate take-over` and `baseline` adopt an existing database. */
-import { counted } from '../../../base/src/format.ts';
-import { ownName } from '../../../migrator/src/locks/lease.ts';
-import { describeProgress, type MigrationProgress } from '../../../migrator/src/progress.ts';
-import {
-  baselineDatabase,
-  adoptDatabase,
-  type AdoptionReport,
-} from '../../../migrator/src/adopt/adopt-database.ts';
+import { counted } from '@holdfast/base/text';
+import { describeProgress, ownName, type MigrationProgress } from '@holdfast/migrator';
+import { adoptDatabase, baselineDatabase, type AdoptionReport } from '@holdfast/migrator/import';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly, readSet, shadowSettings } from './migrate-database.ts';

@@ -2,11 +2,10 @@
  * `holdfast migrate wait`. An init container runs it before every instance, so it is apart from the other commands and
  * loads none of the code that applies migrations.
  */
+import type { ReportWait } from '@holdfast/mariadb';
+import { waitForMigrations } from '@holdfast/migrator';
+import { isSupersededIn, readMigrations } from '@holdfast/migrator/files';
 import { durationOf } from '../duration-option.ts';
-import type { ReportWait } from '../../../mariadb/src/wait.ts';
-import { readMigrations } from '../../../migrator/src/files/source.ts';
-import { isSupersededIn } from '../../../migrator/src/set-variables.ts';
-import { waitForMigrations } from '../../../migrator/src/wait.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly } from './migrate-database.ts';

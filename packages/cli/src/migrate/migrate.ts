@@ -3,19 +3,21 @@
  * Job migrates without any Kubernetes permissions. The code for a running application is loaded on demand.
  */
 import { writeFile } from 'node:fs/promises';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import type { Status } from '@holdfast/engine/status';
+import { waitForDatabase } from '@holdfast/mariadb';
+import {
+  describeBackfill,
+  failureText,
+  migrationStatus,
+  runMigrations,
+  type FileStatus,
+  type MigrationReport,
+} from '@holdfast/migrator';
+import { failureReportText, reportText, type ReleasePhase } from '@holdfast/migrator/files';
 import { durationOf } from '../duration-option.ts';
-import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
-import { counted } from '../../../base/src/format.ts';
-import { connect } from '../../../client/src/connect.ts';
-import { waitForDatabase } from '../../../mariadb/src/wait.ts';
-import { describeBackfill } from '../../../migrator/src/backfill/chunk-progress.ts';
-import { failureReportText, reportText } from '../../../migrator/src/job-report.ts';
-import { failureText } from '../../../migrator/src/migration-failure.ts';
-import { migrationStatus } from '../../../migrator/src/migration-status.ts';
-import type { FileStatus } from '../../../migrator/src/plan.ts';
-import type { ReleasePhase } from '../../../migrator/src/release-phase.ts';
-import { runMigrations, type MigrationReport } from '../../../migrator/src/run/run.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
 import type { ChangeOptions } from '../change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
@@ -76,7 +78,7 @@ export async function migrateRun(options: MigrateRunOptions, context: CommandCon
 
 /** @returns 0 when everything is applied */
 export async function migrateResume(options: CommonOptions, context: CommandContext): Promise<number> {
-  const { endMigrationHold } = await import('../../../client/src/backup/resume-migrations.ts');
+  const { endMigrationHold } = await import('@holdfast/client/backup');
   await endMigrationHold(await connect(targetOf(options, context)), context.interrupted);
   return migrateRun(options, context);
 }
@@ -94,7 +96,7 @@ export async function migrateStatus(options: MigrateStatusOptions, context: Comm
 /** A user who has set DATABASE_URL but named no folder is asked for the folder, rather than for a holdfast.yaml. */
 async function requireApplication(options: CommonOptions, { cwd, env }: CommandContext): Promise<void> {
   if (options.app !== undefined || options.context !== undefined || !env['DATABASE_URL']) return;
-  const { locateApp } = await import('../../../spec/src/locate.ts');
+  const { locateApp } = await import('@holdfast/spec');
   await locateApp(undefined, cwd).catch((cause: unknown) => {
     throw new UserError(
       'which folder has the migrations? Name it for the database in DATABASE_URL; without a folder it is about the application of a holdfast.yaml, and there is none here',

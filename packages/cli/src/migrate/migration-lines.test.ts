@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MigrationProgress } from '../../../migrator/src/progress.ts';
+import type { MigrationProgress } from '@holdfast/migrator';
 import { MigrationLines } from './migration-lines.ts';
 
 const place = { version: '1', file: 'V1__a.sql', line: 3 };

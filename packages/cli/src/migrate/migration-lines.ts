@@ -1,5 +1,5 @@
 /** Prints the progress of `migrate run`: a line for each file, and one for a statement only if it is slow. */
-import { describeProgress, type MigrationProgress } from '../../../migrator/src/progress.ts';
+import { describeProgress, type MigrationProgress } from '@holdfast/migrator';
 
 /** A statement is printed once it has run for this many ms. */
 const longMs = 1_000;

@@ -1,8 +1,8 @@
 /** Finds the topology for which a `migrate` command checks tables. */
 import { resolve } from 'node:path';
-import { loadApp } from '../../../spec/src/load.ts';
-import { hasSeveralServers, type SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { hasSeveralServers, type SeveralServers } from '@holdfast/mariadb/options';
+import { loadApp } from '@holdfast/spec/parse';
 import type { CommandContext, CommonOptions } from '../command.ts';
 
 export interface TopologyOptions extends CommonOptions {

@@ -2,10 +2,10 @@
  * Gives a `migrate` command its database in DATABASE_URL, on either platform. The files and the shadow database are always
  * on this machine.
  */
-import { loadApp } from '../../../spec/src/load.ts';
-import { connect, onPlatform } from '../../../client/src/connect.ts';
-import { migratorUser } from '../../../mariadb/src/accounts.ts';
-import { localDatabase } from '../../../machine/src/client/local-database.ts';
+import { connect, onPlatform } from '@holdfast/client';
+import { localDatabase } from '@holdfast/machine';
+import { migratorUser } from '@holdfast/mariadb';
+import { loadApp } from '@holdfast/spec/parse';
 import { requireContextForNamespace } from '../cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import {

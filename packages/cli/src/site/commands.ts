@@ -1,38 +1,34 @@
 /** `holdfast site follow`, `status` and `promote`, and the comparison of a replica site. */
+import { parseTarget, type RestoreTarget } from '@holdfast/backup';
+import { BUCKET_URLS, LOCATION_PATTERN } from '@holdfast/backup/options';
 import {
   describeBlockers,
   describePromotion,
   forcedLoss,
   SESSIONS_STAY,
   siteFacts,
-} from '../../../backup/src/site/site-text.ts';
-import {
-  OutdatedPromotion,
-  type PlannedPromotion,
-  planPromotion,
-  type Promoted,
-} from '../../../client/src/site/promotion.ts';
+} from '@holdfast/backup/status';
+import { EXIT_FAILED, UserError, withTargetFlags } from '@holdfast/base';
+import { counted, timeText } from '@holdfast/base/text';
+import { connect, targetFlags } from '@holdfast/client';
 import {
   beginFollowing,
   compareSite,
+  OutdatedPromotion,
   planFollow,
-  type SiteReport,
+  planPromotion,
   siteReport,
-} from '../../../client/src/site/replica.ts';
+  type PlannedPromotion,
+  type Promoted,
+  type SiteReport,
+} from '@holdfast/client/sites';
 import { type CommandContext, type CommonOptions, targetOf } from '../command.ts';
-import { timeText, counted } from '../../../base/src/format.ts';
-import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { requireConsent, heldNote, type RestoreOptions, start } from '../backup/restore.ts';
 import { printJson, print } from '../display/output.ts';
-import { connect } from '../../../client/src/connect.ts';
 import { readIdentities, type KeyOptions } from '../backup/backup.ts';
-import { withTargetFlags } from '../../../base/src/advice.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../../backup/src/store/location.ts';
 import { followRestore } from '../backup/follow-restore.ts';
 import { describePlan } from '../backup/describe-restore.ts';
-import { parseTarget, type RestoreTarget } from '../../../backup/src/restore/restore-target.ts';
 
 export type FollowOptions = KeyOptions & Pick<RestoreOptions, 'from' | 'registry' | 'copyLogin' | 'yes'>;
 

@@ -41,7 +41,10 @@ function platformOfFile(file: string): Platform | undefined {
 }
 
 /** The commands in these files get `holdfast` put in front later. */
-const COMPOSED = ['packages/client/src/operations.ts', 'packages/engine/src/controller/problems/find-problems.ts'];
+const COMPOSED = [
+  'packages/client/src/operations.ts',
+  'packages/engine/src/controller/problems/find-problems.ts',
+];
 
 /** The manual often leaves `holdfast` out too, as in `up --dry-run`. */
 function shortLinesIn(file: string, text: string): CommandLine[] {

@@ -4,19 +4,20 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { withSortedKeys } from '../../../engine/src/platform/key-order.ts';
+import { valueAt } from '@holdfast/base';
+import { withSortedKeys } from '@holdfast/engine/platform';
 import {
+  appliedHash,
   revisionHashes,
+  serverAnnotation,
+  withHashAnnotation,
+  type Manifest,
   type RenderContext,
-} from '../../../kubernetes/src/platform/objects/application-objects.ts';
-import * as commands from '../../../kubernetes/src/platform/objects/command-job.ts';
-import { serverAnnotation } from '../../../kubernetes/src/platform/objects/database-members.ts';
-import type { Manifest } from '../../../kubernetes/src/platform/objects/manifest.ts';
-import { appliedHash, withHashAnnotation } from '../../../kubernetes/src/platform/objects/resolved-app.ts';
-import * as current from '../../../kubernetes/test/simulation/rendered.ts';
-import { checkOut, PREVIOUS } from '../../../testing/src/released.ts';
+} from '@holdfast/kubernetes/testing';
+import { appFromData } from '@holdfast/spec/parse';
+import * as commands from '@holdfast/kubernetes/testing';
+import * as current from '@holdfast/kubernetes/testing/simulation/rendered';
+import { checkOut, PREVIOUS } from '@holdfast/testing/released';
 
 const { ledger: _, ...PLAIN } = current.FULL;
 const term = { topologyKey: 'zone', labelSelector: { matchLabels: { b: '1', a: '2' } } };

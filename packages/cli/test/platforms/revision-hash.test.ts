@@ -7,23 +7,23 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { appJsonSchema } from '../../../spec/src/schema/json-schema.ts';
-import type { App, Service } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { service as serviceSchema } from '../../../spec/src/schema/service-schema.ts';
-import { placementShape } from '../../../spec/src/schema/placement-schema.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { keysOf, valueAt } from '../../../base/src/raw-value.ts';
-import { revisionHashes } from '../../../kubernetes/src/platform/objects/application-objects.ts';
-import { digest } from '../../../kubernetes/src/platform/objects/manifest.ts';
-import { SavedPorts } from '../../../machine/src/platform/ports/saved-ports.ts';
-import { openStateFolder } from '../../../machine/src/platform/state/open-state-folder.ts';
-import { resolveMachineApp } from '../../../machine/src/platform/resolve-app.ts';
-import { ROUTER, type ProcessRecord } from '../../../machine/src/platform/processes/process-record.ts';
-import type { ProcessView } from '../../../machine/src/platform/processes/process-table.ts';
-import { stateFolder } from '../../../machine/src/platform/state/state-folder.ts';
-import { ENVIRONMENT_KEYS, NO_RESTART_KEYS } from '../../../engine/src/platform/revision-hash.ts';
-import { FULL, podTemplates, rendered, surroundings } from '../../../kubernetes/test/simulation/rendered.ts';
+import { keysOf, UserError, valueAt } from '@holdfast/base';
+import { ENVIRONMENT_KEYS, NO_RESTART_KEYS } from '@holdfast/engine/testing';
+import { digest, revisionHashes } from '@holdfast/kubernetes/testing';
+import { stateFolder } from '@holdfast/machine/drills';
+import {
+  openStateFolder,
+  resolveMachineApp,
+  ROUTER,
+  SavedPorts,
+  type ProcessRecord,
+  type ProcessView,
+} from '@holdfast/machine/testing';
+import type { App, Service } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
+import { appJsonSchema } from '@holdfast/spec/schema';
+import { placementShape, service as serviceSchema } from '@holdfast/spec/testing';
+import { FULL, podTemplates, rendered, surroundings } from '@holdfast/kubernetes/testing/simulation/rendered';
 
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
 after(() => rm(folder, { recursive: true, force: true }));

@@ -1,9 +1,9 @@
 /** What the objects of a cluster give to each service. e2e/machine/operations/ledger.soak.ts tries the same with real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { keysOf } from '../../../base/src/raw-value.ts';
-import { FULL, rendered } from '../../../kubernetes/test/simulation/rendered.ts';
+import { keysOf } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
+import { FULL, rendered } from '@holdfast/kubernetes/testing/simulation/rendered';
 
 const SERVICES = {
   web: { image: 'web:1' },

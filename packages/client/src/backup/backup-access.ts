@@ -1,8 +1,8 @@
 /** How commands reach an application's backups, wherever it runs. */
-import type { App } from '../../../spec/src/model.ts';
-import type { OperationName, RequestOf, ResultOf } from '../../../backup/src/operations.ts';
-import { notBackedUp, stagingCopyOf } from '../../../backup/src/messages.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import type { OperationName, RequestOf, ResultOf } from '@holdfast/backup';
+import { notBackedUp, stagingCopyOf } from '@holdfast/backup/status';
+import { UserError } from '@holdfast/base';
+import type { App } from '@holdfast/spec';
 
 export type ShowProgress = (text: string) => void;
 

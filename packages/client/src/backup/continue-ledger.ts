@@ -1,9 +1,7 @@
 /** Lets the ledger go on after a restore. A log that has lost entries gets a new origin, because its numbers are used again. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { parseCheckpoint } from '../../../ledger/src/checkpoint.ts';
-import { lostReceipts } from '../../../ledger/src/divergence.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { lostReceipts, parseCheckpoint } from '@holdfast/ledger/checkpoints';
 import type { LedgerAccess } from '../app-client.ts';
 
 export interface LostReceipts {

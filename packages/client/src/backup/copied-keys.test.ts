@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { ownKeysNote, requireKeepable } from './copied-keys.ts';
 
 const env = { COOKIES: { generate: 32 }, COLUMNS: { generate: 32 } };

@@ -1,7 +1,7 @@
 /** Decides which of the original's generated values a staging copy gets. What it signed with them would be valid in production. Pure. */
-import type { App } from '../../../spec/src/model.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
+import type { App } from '@holdfast/spec';
 import { generatedNames } from './saved-secrets.ts';
 
 /** Returns whether `--keep` names the value `SERVICE.VARIABLE`, with or without its service. */

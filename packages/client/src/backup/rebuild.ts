@@ -1,7 +1,5 @@
 /** What each platform provides for the restore of a whole installation. */
-import type { ApplicationState } from '../../../backup/src/archive/application-state.ts';
-import type { ArchiveSource } from '../../../backup/src/installation.ts';
-import type { RestoreRequest, RestoreResult } from '../../../backup/src/operations.ts';
+import type { ApplicationState, ArchiveSource, RestoreRequest, RestoreResult } from '@holdfast/backup';
 import type { SecretStore } from '../secrets/secrets.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 

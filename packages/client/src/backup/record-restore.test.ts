@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RestoreEvent } from '../../../engine/src/platform/history.ts';
+import type { RestoreEvent } from '@holdfast/engine/status';
 import { recordRestore } from './record-restore.ts';
 
 test('a restore is recorded once with its outcome, which a failure to record it does not change', async () => {

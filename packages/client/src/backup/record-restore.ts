@@ -1,5 +1,5 @@
 /** Puts a restore on the timeline. The controller cannot, because to it a restore looks like a restart. */
-import { timeText } from '../../../base/src/format.ts';
+import { timeText } from '@holdfast/base/text';
 import type { AppClient } from '../app-client.ts';
 
 /**

@@ -1,15 +1,19 @@
 /** Restores an application. Each kind of restore is planned first, so that the caller can show what is lost and ask. */
-import type { ApplicationState } from '../../../backup/src/archive/application-state.ts';
-import { identityOf } from '../../../backup/src/archive/keys.ts';
-import type { ArchiveSource } from '../../../backup/src/installation.ts';
-import type { RequestOf, RestoreResult } from '../../../backup/src/operations.ts';
-import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
-import { sentAt, type RestoreTarget } from '../../../backup/src/restore/restore-target.ts';
-import type { VolumesRequest } from '../../../backup/src/volumes/restore-volumes.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { listed, timeText } from '../../../base/src/format.ts';
-import { shellWord } from '../../../base/src/shell-command.ts';
-import { holdReason } from '../../../mariadb/src/migration-hold.ts';
+import {
+  identityOf,
+  sentAt,
+  type ApplicationState,
+  type ArchiveSource,
+  type RequestOf,
+  type RestorePlan,
+  type RestoreResult,
+  type RestoreTarget,
+  type VolumesRequest,
+} from '@holdfast/backup';
+import { messageOf, UserError } from '@holdfast/base';
+import { listed, shellWord, timeText } from '@holdfast/base/text';
+import { holdReason } from '@holdfast/mariadb/tables';
+import type { App } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { connect, platformOf } from '../connect.ts';
 import { targetFlags } from '../problems.ts';
@@ -19,7 +23,6 @@ import { ownKeysNote } from './copied-keys.ts';
 import { continueLedger, lostSinceCheckpoints, type LostReceipts } from './continue-ledger.ts';
 import { missingSecrets, neededValues, unsetSecretsWarning } from './saved-secrets.ts';
 import { undoesMigration } from './undone-migrations.ts';
-import type { App } from '../../../spec/src/model.ts';
 
 export interface PlannedRestore {
   readonly plan: RestorePlan;

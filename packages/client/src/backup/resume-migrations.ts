@@ -1,7 +1,7 @@
-import { NOT_RESTORED_YET } from '../../../backup/src/messages.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { RELEASE_HOLD } from '../../../mariadb/src/migration-hold.ts';
-import { connect, disconnect } from '../../../migrator/src/connection/connect.ts';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { UserError } from '@holdfast/base';
+import { RELEASE_HOLD } from '@holdfast/mariadb/tables';
+import { connect, disconnect } from '@holdfast/migrator';
 import type { AppClient } from '../app-client.ts';
 
 /** Ends the hold that a restore has put on the migrations. The caller then has them run. */

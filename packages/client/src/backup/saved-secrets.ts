@@ -1,12 +1,14 @@
 /** Brings the secrets in an archive back into an installation, on either platform. */
-import { vendorOf } from '../../../backup/src/store/location.ts';
-import type { App } from '../../../spec/src/model.ts';
-import type { ApplicationState, UserSecrets } from '../../../backup/src/archive/application-state.ts';
-import { identityOf } from '../../../backup/src/archive/keys.ts';
-import { hasSecret, type NeededValues } from '../../../backup/src/find-state.ts';
-import { neededSecrets } from '../../../spec/src/needed-secrets.ts';
-import { credentialKeys } from '../../../backup/src/store/store-variables.ts';
-import type { Environment } from '../../../base/src/environment.ts';
+import {
+  hasSecret,
+  identityOf,
+  type ApplicationState,
+  type NeededValues,
+  type UserSecrets,
+} from '@holdfast/backup';
+import { credentialKeys, vendorOf } from '@holdfast/backup/options';
+import type { Environment } from '@holdfast/base';
+import { neededSecrets, type App } from '@holdfast/spec';
 import type { Target } from '../app-client.ts';
 import { requireSecretNames, secretEntries, type SecretEntry, type SecretStore } from '../secrets/secrets.ts';
 

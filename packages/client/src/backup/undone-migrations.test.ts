@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOT_ENDED, type CommandEnd } from '../../../backup/src/archive/application-state.ts';
+import { NOT_ENDED } from '@holdfast/backup';
+import type { CommandEnd } from '@holdfast/backup/testing';
 import { undoesMigration } from './undone-migrations.ts';
 
 const PLAN = {

@@ -1,8 +1,7 @@
 /** Decides whether a restore undoes a migration, which must then not run again unasked. Pure. */
-import type { Migrations } from '../../../spec/src/model.ts';
-import type { MigrationFacts } from '../../../backup/src/installation-operations.ts';
-import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
+import type { MigrationFacts, RestorePlan } from '@holdfast/backup';
+import { journalTable } from '@holdfast/mariadb/tables';
+import type { Migrations } from '@holdfast/spec';
 
 type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges' | 'isAllRead'>;
 

@@ -3,12 +3,10 @@
  * --to`.
  */
 import { randomUUID } from 'node:crypto';
-import { loadApp } from '../../../spec/src/load.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { ApplicationControl } from '../../../engine/src/controller/control.ts';
-import { acceptance, isMismatchProblem } from '../../../mariadb-ha/src/server/data-record.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
+import { OperationError, sleep, UserError } from '@holdfast/base';
+import type { ApplicationControl, Status } from '@holdfast/engine/status';
+import { acceptance, isMismatchProblem } from '@holdfast/mariadb-ha/server';
+import { loadApp } from '@holdfast/spec/parse';
 import type { AppClient, DatabaseClient, Target } from '../app-client.ts';
 
 /** A mounted ConfigMap can take more than a minute to reach its pod, and crash recovery follows. */

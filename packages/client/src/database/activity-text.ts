@@ -1,6 +1,6 @@
 /** Words what the database does, for the command line and the dashboard. Pure. */
-import { counted, duration, printable } from '../../../base/src/format.ts';
-import { planChange, type Performance, type RankedQuery } from '../../../mariadb/src/activity/query-ranking.ts';
+import { counted, duration, printable } from '@holdfast/base/text';
+import { planChange, type Performance, type RankedQuery } from '@holdfast/mariadb/activity';
 import { ageOf, type Top, type TopConnection } from './activity.ts';
 
 /** Returns `0.25 ms`, `38 ms` or `4.2 s`. */

@@ -1,11 +1,13 @@
 /** Shows and ends what the database does now, and ranks its statements over time. */
-import type { App, ManagedDatabase } from '../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../spec/src/service-access.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import type { ServerConnection } from '../../../mariadb/src/activity/connections.ts';
-import type { QueryRanking, RankingRequest } from '../../../mariadb/src/activity/query-ranking.ts';
-import type { KillOutcome, ServerActivity } from '../../../mariadb/src/activity/server-activity.ts';
+import { defined, messageOf, OperationError, UserError } from '@holdfast/base';
+import type {
+  KillOutcome,
+  QueryRanking,
+  RankingRequest,
+  ServerActivity,
+  ServerConnection,
+} from '@holdfast/mariadb/activity';
+import { hasSqlProxy, type App, type ManagedDatabase } from '@holdfast/spec';
 
 /** The platform's part. `PlatformAccess.activity` returns it. */
 export interface ActivityAccess {

@@ -1,5 +1,5 @@
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { AWAITS_INITIAL_DATA } from '../../../mariadb/src/migration-hold.ts';
+import type { AppStatus } from '@holdfast/engine/status';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
 
 /** The plan names this wait only once the database is ready, and never on a replica site. */
 export function awaitsInitialData(status: AppStatus | undefined): boolean {

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createConnection } from 'mysql2/promise';
-import type { App } from '../../../spec/src/model.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
-import { connectionOptions, parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
+import { connectionOptions, parseConnectionUrl, redacted } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
 import type { Target } from '../app-client.ts';
 import type { SqlAccess } from './sql-access.ts';
 

@@ -1,15 +1,17 @@
 /** Reports a database's members, and what would happen if its primary failed now. */
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import type { DatabaseLease } from '../../../mariadb-ha/src/cluster/lease.ts';
-import { failoverReadiness, type FailoverReadiness } from '../../../mariadb-ha/src/cluster/failover-readiness.ts';
-import { outageText } from '../../../mariadb-ha/src/cluster/outage.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
+import { defined, pollUntil, UserError } from '@holdfast/base';
+import type { Status } from '@holdfast/engine/status';
+import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import {
+  comparisonStatus,
+  failoverReadiness,
+  isUnverified,
+  outageText,
+  type FailoverReadiness,
+} from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';
-import { comparisonStatus, isUnverified } from '../../../mariadb-ha/src/verify/comparison-record.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { defined } from '../../../base/src/defined.ts';
 
 export interface DatabaseHealth {
   readonly database: Status['database'];

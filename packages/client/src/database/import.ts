@@ -1,8 +1,8 @@
 /** Imports a dump into an application's database, and brings its migrations and its ledger up to date with the new data. */
-import { messageOf } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
-import { importDump, type ImportOptions, type ImportReport } from '../../../migrator/src/import/import-dump.ts';
-import { describeProgress } from '../../../migrator/src/progress.ts';
+import { messageOf } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
+import { describeProgress } from '@holdfast/migrator';
+import { importDump, type ImportOptions, type ImportReport } from '@holdfast/migrator/import';
 import type { AppClient, Target } from '../app-client.ts';
 
 export type ImportRequest = Omit<ImportOptions, 'url' | 'signal' | 'hurried' | 'progress'>;

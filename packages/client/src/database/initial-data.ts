@@ -2,11 +2,10 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { initialDataOf } from '../../../spec/src/initial-data.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
+import { messageOf, UserError } from '@holdfast/base';
+import { NotEmpty, type Script } from '@holdfast/migrator/import';
+import { initialDataOf } from '@holdfast/spec/parse';
 import { awaitsInitialData } from './awaits-initial-data.ts';
-import { NotEmpty } from '../../../migrator/src/import/import-dump.ts';
-import type { Script } from '../../../migrator/src/import/load-scripts.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { platformOf } from '../connect.ts';
 import { importDatabase, type ImportRequest, type ImportResult } from './import.ts';

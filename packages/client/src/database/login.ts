@@ -1,8 +1,7 @@
 /** Finds the account that `--login` names. Pure. */
-import type { App } from '../../../spec/src/model.ts';
-import { servicesWithAccount } from '../../../spec/src/service-access.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { declaredUser, migratorUser, serviceUser } from '../../../mariadb/src/accounts.ts';
+import { UserError } from '@holdfast/base';
+import { declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb';
+import { servicesWithAccount, type App } from '@holdfast/spec';
 
 /** @throws UserError when the application has no such account */
 export function userOfLogin(app: App, login: string): string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PRIMARY, REPLICA } from '../../../engine/test/statuses.ts';
+import { PRIMARY, REPLICA } from '@holdfast/engine/testing/statuses';
 import { withAlignedPositions } from './members.ts';
 
 test('a replica that was sampled later is not shown ahead, but an errant or broken one is', () => {

@@ -1,6 +1,6 @@
 /** Describes the replication state of database members. Pure. */
-import { warnsOfLostRows } from '../../../mariadb/src/tables/table-safety.ts';
-import type { MemberStatus, Status } from '../../../engine/src/platform/status.ts';
+import type { MemberStatus, Status } from '@holdfast/engine/status';
+import { warnsOfLostRows } from '@holdfast/mariadb/tables';
 
 /** Returns the GTID and the lag, or an empty string when neither is known. */
 export function replicationState({ role, gtid = '', behind }: MemberStatus): string {

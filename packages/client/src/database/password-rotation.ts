@@ -1,6 +1,5 @@
 /** The interface for rotating database passwords, which each platform implements. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { OperationError, sleep } from '@holdfast/base';
 
 /**
  * The three steps of a password rotation. Each resolves once every server has applied it, and resumes an interrupted

@@ -1,7 +1,6 @@
 /** Replaces the instances after an import, because they may have cached the data that it replaced. */
-import { servicesWithAccount } from '../../../spec/src/service-access.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { servicesWithAccount } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { describeProblems } from '../problems.ts';
 import { isDecided } from '../readiness.ts';

@@ -1,10 +1,8 @@
 /** Rotates the database's passwords and its servers' certificate without downtime. */
-import { hasDatabaseAccount } from '../../../spec/src/service-access.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { isDeclaredUser } from '../../../mariadb/src/accounts.ts';
-import type { InstanceStatus } from '../../../engine/src/platform/status.ts';
+import { pollUntil, UserError } from '@holdfast/base';
+import type { AppStatus, InstanceStatus } from '@holdfast/engine/status';
+import { isDeclaredUser } from '@holdfast/mariadb';
+import { hasDatabaseAccount } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { userOfLogin } from './login.ts';
 

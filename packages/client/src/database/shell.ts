@@ -1,10 +1,12 @@
 /** Runs SQL on an application's database, at a prompt or from a stream. */
 import { createConnection } from 'mysql2/promise';
-import { abortable } from '../../../base/src/abortable.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { closeConnection } from '../../../mariadb/src/close-connection.ts';
-import { connectionOptions, parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
-import { syncTablePrivileges } from '../../../mariadb/src/sync-table-privileges.ts';
+import { abortable, messageOf, OperationError } from '@holdfast/base';
+import {
+  closeConnection,
+  connectionOptions,
+  parseConnectionUrl,
+  syncTablePrivileges,
+} from '@holdfast/mariadb';
 import type { ProgramStreams, SqlAccess } from './sql-access.ts';
 
 /** The read address leads to the primary when there is no replica, so the session itself refuses writes. */

@@ -1,7 +1,7 @@
 /** How the user's machine reaches an application's database, with the driver and with MariaDB's own programs. */
 import type { Readable, Writable } from 'node:stream';
 import type { WriteStream } from 'node:tty';
-import type { App } from '../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 
 export interface SqlAccess extends AsyncDisposable {
   readonly app: App;

@@ -1,17 +1,13 @@
 /** Makes another server the primary: as a planned switchover, or as the operator's choice when Holdfast cannot prove which data is newest. */
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import type { LeaseStore } from '../../../mariadb-ha/src/cluster/lease-store.ts';
-import { awaitsChoice, type DatabaseLease } from '../../../mariadb-ha/src/cluster/lease.ts';
-import type { MemberStatus } from '../../../engine/src/platform/status.ts';
+import { OperationError, pollUntil, sleepOrThrow, UserError } from '@holdfast/base';
+import type { MemberStatus } from '@holdfast/engine/status';
+import { awaitsChoice, type DatabaseLease, type LeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { comparisonStatus, differenceText, mayDiffer, repairAdvice } from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { AppClient, Target } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
 import { unreplicatedRows } from './members.ts';
-import { comparisonStatus, mayDiffer } from '../../../mariadb-ha/src/verify/comparison-record.ts';
-import { differenceText, repairAdvice } from '../../../mariadb-ha/src/verify/comparison-text.ts';
 import { targetFlags } from '../problems.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
 
 /** A switchover may have to wait for long writes and for the replica to catch up, in ms. A comparison or a repair has no limit. */
 const SWITCHOVER_TIMEOUT = 60_000;

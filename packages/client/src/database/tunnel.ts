@@ -1,7 +1,6 @@
 /** A port on this machine's loopback interface that leads to the database, for a desktop client. */
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { probeDatabase } from '../../../mariadb/src/probe.ts';
+import { messageOf, OperationError, pollUntil } from '@holdfast/base';
+import { probeDatabase } from '@holdfast/mariadb';
 import type { Target, UrlRequest } from '../app-client.ts';
 import { connect } from '../connect.ts';
 import { listen } from '../local-port.ts';

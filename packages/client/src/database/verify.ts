@@ -1,12 +1,14 @@
 /** Asks the primary's agent to compare all servers, and follows it. The request is in the lease, so it outlives a failover. */
 import { randomUUID } from 'node:crypto';
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import type { LeaseStore } from '../../../mariadb-ha/src/cluster/lease-store.ts';
-import type { DatabaseLease } from '../../../mariadb-ha/src/cluster/lease.ts';
-import { comparisonStatus, type VerifyRequest } from '../../../mariadb-ha/src/verify/comparison-record.ts';
-import type { ComparisonStatus, Difference } from '../../../mariadb-ha/src/verify/comparison-status.ts';
+import { OperationError, sleepOrThrow, UserError } from '@holdfast/base';
+import type { DatabaseLease, LeaseStore } from '@holdfast/mariadb-ha/cluster';
+import {
+  comparisonStatus,
+  type ComparisonStatus,
+  type Difference,
+  type VerifyRequest,
+} from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { AppClient } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
 

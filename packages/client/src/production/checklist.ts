@@ -1,7 +1,7 @@
 /** What a production installation should have, and the values that give it that. Pure. */
-import { isBucket } from '../../../backup/src/store/location.ts';
-import type { App, ManagedDatabase, Router, Service } from '../../../spec/src/model.ts';
-import { listed } from '../../../base/src/format.ts';
+import { isBucket } from '@holdfast/backup/options';
+import { listed } from '@holdfast/base/text';
+import type { App, ManagedDatabase, Router, Service } from '@holdfast/spec';
 import type { Finding } from '../finding.ts';
 
 /** A value and the path of its key in the file. */

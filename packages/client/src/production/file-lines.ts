@@ -1,6 +1,6 @@
 /** Writes settings as the lines to paste into a file that already has some of their keys. Pure. */
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { toYaml } from '../../../base/src/yaml-output.ts';
+import { valueAt } from '@holdfast/base';
+import { toYaml } from '@holdfast/base/yaml';
 import type { Setting } from './checklist.ts';
 
 export interface FileLines {

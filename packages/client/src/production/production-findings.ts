@@ -1,7 +1,6 @@
 /** The checks of `doctor --production`. */
-import { readTexts } from '../../../spec/src/load.ts';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { parseMergedApp } from '../../../spec/src/parse.ts';
+import { locateApp } from '@holdfast/spec';
+import { parseMergedApp, readTexts } from '@holdfast/spec/parse';
 import type { Target } from '../app-client.ts';
 import { onPlatform, platformOf } from '../connect.ts';
 import type { Finding } from '../finding.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { neededSecrets } from '../../../spec/src/needed-secrets.ts';
+import { neededSecrets } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { requireSecretNames, secretValue } from './secrets.ts';
 
 test('a single line loses its line break, and a longer text or binary data keeps every byte', () => {

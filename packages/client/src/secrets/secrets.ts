@@ -1,12 +1,11 @@
 /** Sets, lists and removes the user's own secrets, on either platform. No operation returns a value. */
 import { isUtf8 } from 'node:buffer';
-import { loadApp } from '../../../spec/src/load.ts';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { secretKey, secretName } from '../../../spec/src/schema/value-source.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
+import { locateApp, neededSecrets, type NeededSecret } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
+import { secretKey, secretName } from '@holdfast/spec/schema';
 import type { Target } from '../app-client.ts';
-import { neededSecrets, type NeededSecret } from '../../../spec/src/needed-secrets.ts';
 
 /** Where a platform keeps secrets. */
 export interface SecretStore {

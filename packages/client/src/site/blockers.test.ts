@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MigrationPhase } from '../../../migrator/src/files/migration-set.ts';
-import type { FileState, FileStatus } from '../../../migrator/src/plan.ts';
+import type { FileStatus } from '@holdfast/migrator';
+import type { FileState, MigrationPhase } from '@holdfast/migrator/testing';
 import { journalBlockers, statementBlocker } from './blockers.ts';
 
 function blockersOf(files: readonly [FileState, MigrationPhase?][], isHeld = false): string {

@@ -3,22 +3,23 @@
  * be known before. `site promote`, `site status` and the drill all ask here.
  */
 import { tmpdir } from 'node:os';
-import { hasSecret } from '../../../backup/src/find-state.ts';
-import type { Inspection } from '../../../backup/src/site/requests.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { withTarget } from '../../../migrator/src/connection/with-target.ts';
-import { requireNoInterruptedImport } from '../../../migrator/src/import/interrupted-import.ts';
-import { InvalidMigrations } from '../../../migrator/src/migration-failure.ts';
-import { migrationStatus } from '../../../migrator/src/migration-status.ts';
-import type { FileStatus } from '../../../migrator/src/plan.ts';
-import { type PreviewedStatement, previewMigrations } from '../../../migrator/src/preview.ts';
-import { divideByContract } from '../../../migrator/src/release-phase.ts';
-import { isPlainSetting, leadingWords } from '../../../migrator/src/sql/allowed-statement.ts';
-import { altersTable } from '../../../migrator/src/sql/altered-table.ts';
+import { hasSecret } from '@holdfast/backup';
+import type { Inspection } from '@holdfast/backup/status';
+import { messageOf, pollUntil } from '@holdfast/base';
+import type { AppStatus } from '@holdfast/engine/status';
+import {
+  InvalidMigrations,
+  migrationStatus,
+  previewMigrations,
+  withTarget,
+  type FileStatus,
+  type PreviewedStatement,
+} from '@holdfast/migrator';
+import { divideByContract } from '@holdfast/migrator/files';
+import { requireNoInterruptedImport } from '@holdfast/migrator/import';
+import { altersTable, isPlainSetting, leadingWords } from '@holdfast/migrator/lint';
+import type { App } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
-import type { App } from '../../../spec/src/model.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
 import { platformOf } from '../connect.ts';
 import { describeProblems, targetFlags } from '../problems.ts';

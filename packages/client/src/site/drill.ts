@@ -1,14 +1,13 @@
 /** Rehearses a forced promotion on a scratch copy of a replica site. The primary site notices nothing. */
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { forcedLoss } from '../../../backup/src/site/site-text.ts';
+import { forcedLoss, type Rehearsal } from '@holdfast/backup/status';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
 import { connect } from '../connect.ts';
 import type { Target } from '../app-client.ts';
 import type { ShowProgress } from '../backup/backup-access.ts';
 import { promotionBlockers } from './blockers.ts';
 import { caveatsOf } from './promotion.ts';
 import { inspectPrimary, siteRequest } from './replica.ts';
-import { counted } from '../../../base/src/format.ts';
-import type { Rehearsal } from '../../../backup/src/site/requests.ts';
 
 export const LOSE_SITE_DRILL = {
   name: 'lose-site',

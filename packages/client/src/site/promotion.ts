@@ -3,23 +3,21 @@
  * request. None of that affects the primary site. From then on it only waits, so it may be killed at any moment.
  */
 import { randomUUID } from 'node:crypto';
-import type { App } from '../../../spec/src/model.ts';
-import type { ApplicationState } from '../../../backup/src/archive/application-state.ts';
-import type { BackupStatus } from '../../../backup/src/report.ts';
-import type { RestorePlan } from '../../../backup/src/restore/plan-restore.ts';
-import { type RestoreTarget, sentAt } from '../../../backup/src/restore/restore-target.ts';
-import { FORCE } from '../../../backup/src/site/promotion-steps.ts';
+import { sentAt, type ApplicationState, type RestorePlan, type RestoreTarget } from '@holdfast/backup';
 import {
-  type Inspection,
+  describeBlockers,
+  FORCE,
   isOpen,
+  type BackupStatus,
+  type Inspection,
   type PromotionOrder,
   type StoredPromotion,
-} from '../../../backup/src/site/requests.ts';
-import { describeBlockers } from '../../../backup/src/site/site-text.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { holdReason } from '../../../mariadb/src/migration-hold.ts';
+} from '@holdfast/backup/status';
+import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { holdReason } from '@holdfast/mariadb/tables';
+import type { App } from '@holdfast/spec';
+import { initialDataOf } from '@holdfast/spec/parse';
 import type { AppClient, Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
 import type { Rebuild } from '../backup/rebuild.ts';
@@ -27,7 +25,6 @@ import { needsHold } from '../backup/restore.ts';
 import { connect, platformOf } from '../connect.ts';
 import { promotionBlockers } from './blockers.ts';
 import { inspectPrimary, NO_KEY, siteRequest } from './replica.ts';
-import { initialDataOf } from '../../../spec/src/initial-data.ts';
 
 export interface PromotionOptions {
   readonly identities: readonly string[];

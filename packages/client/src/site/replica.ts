@@ -1,16 +1,17 @@
 /** Sets up a replica site, and reports on it. Following is planned first, so that the caller can show what is at stake and ask. */
-import { isBucket } from '../../../backup/src/store/location.ts';
-import { NO_SITE } from '../../../backup/src/messages.ts';
-import type { BackupStatus, SiteStatus } from '../../../backup/src/report.ts';
-import { hasOnlyCopy } from '../../../backup/src/site/replica-status.ts';
+import { isBucket } from '@holdfast/backup/options';
 import {
-  type Inspection,
+  hasOnlyCopy,
   isOpen,
+  NO_SITE,
+  type BackupStatus,
+  type Inspection,
   type SiteComparison,
   type SiteRequest,
   type SiteResult,
-} from '../../../backup/src/site/requests.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
+  type SiteStatus,
+} from '@holdfast/backup/status';
+import { OperationError, UserError } from '@holdfast/base';
 import type { Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
 import type { RebuildRequest } from '../backup/rebuild.ts';

@@ -1,7 +1,7 @@
 /** What `volume import` and `export` ask of either platform: to run a command where a volume is mounted. */
-import type { App, Volume } from '../../../spec/src/model.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { listed, printable } from '../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { listed, printable } from '@holdfast/base/text';
+import type { App, Volume } from '@holdfast/spec';
 import type { ProgramStreams } from '../database/sql-access.ts';
 
 export interface VolumeName {

@@ -2,7 +2,7 @@
  * The shell scripts that pack and unpack a volume's files. On a cluster they run in the service's image and as its user, so they use
  * only common options. Their arguments are the volume's folder, and a relative path in it.
  */
-import { IMPORT_FOLDER, WORK_FOLDER } from '../../../backup/src/volumes/files/file-entry.ts';
+import { IMPORT_FOLDER, WORK_FOLDER } from '@holdfast/backup/volumes';
 
 /** The exit code with which a script refuses the request. Its stderr says why. */
 export const REFUSED = 64;

@@ -1,7 +1,7 @@
 /** Shows what an action would do, and runs it once that is confirmed. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { messageOf } from '../../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import type { Action, Preview } from '../view.ts';
 import { request } from './api.ts';
 import { Failure, Loading } from './parts.tsx';

@@ -1,6 +1,6 @@
 /** Requests to the dashboard's server, and polling that rests while the page is hidden. */
 import { useEffect, useState } from 'preact/hooks';
-import { messageOf } from '../../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 
 /** A poll that takes longer counts as a lost connection, in ms. */
 const POLL_TIMEOUT = 15_000;

@@ -1,9 +1,8 @@
 /** A canary's step, the figures of both versions side by side, and the means to steer it. */
 import type { VNode } from 'preact';
-import { withTargetFlags } from '../../../base/src/advice.ts';
-import { duration } from '../../../base/src/format.ts';
-import type { RolloutStatus } from '../../../engine/src/platform/rollout-status.ts';
-import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
+import { withTargetFlags } from '@holdfast/base';
+import { duration } from '@holdfast/base/text';
+import type { RolloutStatus, ServiceStatus } from '@holdfast/engine/status';
 import { number, percent } from './format.ts';
 import { Card, State } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';

@@ -1,7 +1,7 @@
 /** Who blocks whom in the database, as `holdfast database top` shows it. */
 import type { VNode } from 'preact';
-import { counted, duration, listed } from '../../../base/src/format.ts';
-import type { Top, TopConnection } from '../../../client/src/database/activity.ts';
+import { counted, duration, listed } from '@holdfast/base/text';
+import type { Top, TopConnection } from '@holdfast/client/database';
 import { request, usePoll } from './api.ts';
 import { Card, Failure, Loading, State } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';

@@ -1,11 +1,15 @@
 /** The application from left to right: routes, services with their instances, the data, and its copies. */
 import { Fragment, type ComponentChildren, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { BackupStatus } from '../../../backup/src/report.ts';
-import { duration } from '../../../base/src/format.ts';
-import { instanceState } from '../../../engine/src/controller/problems/problem-text.ts';
-import { readyText } from '../../../engine/src/platform/ready-text.ts';
-import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
+import type { BackupStatus } from '@holdfast/backup/status';
+import { duration } from '@holdfast/base/text';
+import {
+  instanceState,
+  readyText,
+  type InstanceStatus,
+  type MemberStatus,
+  type ServiceStatus,
+} from '@holdfast/engine/status';
 import type { Snapshot } from '../view.ts';
 import { serverState, Shape, State, toneOf, wordOf } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';

@@ -1,6 +1,6 @@
 /** Releases, failovers and other changes, as a list and as a lane on the charts' time axis. */
 import type { VNode } from 'preact';
-import type { TimelineEvent } from '../../../engine/src/platform/history.ts';
+import type { TimelineEvent } from '@holdfast/engine/status';
 import type { Traffic } from '../view.ts';
 import { clock } from './format.ts';
 

@@ -1,8 +1,8 @@
 /** Looks up the owner of a user's key, as `holdfast explain` does. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { duration, printable } from '../../../base/src/format.ts';
-import type { Explanation } from '../../../router/src/explain.ts';
+import { duration, printable } from '@holdfast/base/text';
+import type { Explanation } from '@holdfast/router/tables';
 import type { Snapshot } from '../view.ts';
 import { request, usePoll } from './api.ts';
 import { useKept } from './kept-state.ts';

@@ -1,7 +1,7 @@
 /** The frame of the page: navigation, the connection's state, and the chosen view. */
 import { render, type VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { duration } from '../../../base/src/format.ts';
+import { duration } from '@holdfast/base/text';
 import { overallState } from '../summary.ts';
 import type { Action, Snapshot } from '../view.ts';
 import { ActionDialog } from './action-dialog.tsx';

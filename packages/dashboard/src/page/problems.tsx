@@ -1,8 +1,8 @@
 /** What is wrong or under way, with the cause first. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { counted, firstLine, listed } from '../../../base/src/format.ts';
-import type { Problem } from '../../../engine/src/controller/problems/order-problems.ts';
+import { counted, firstLine, listed } from '@holdfast/base/text';
+import type { Problem } from '@holdfast/engine/status';
 import { withFoldedWaits } from '../summary.ts';
 import type { Snapshot } from '../view.ts';
 import { keep } from './kept-state.ts';

@@ -2,7 +2,7 @@
  * Measures how many users an application serves. The search picks each load, and the caller's `tryStage` runs it. This
  * file does no I/O of its own.
  */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { Interrupted } from '../load/interrupted.ts';
 import type { StageResult } from '../load/load.ts';
 import type { StagePlan } from '../load/messages.ts';

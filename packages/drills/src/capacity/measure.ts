@@ -1,6 +1,6 @@
 /** What a platform provides so that capacity can be measured on it. */
-import type { App } from '../../../spec/src/model.ts';
-import type { Target } from '../../../client/src/app-client.ts';
+import type { Target } from '@holdfast/client';
+import type { App } from '@holdfast/spec';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import type { MeasurementSetup } from './measure-capacity.ts';

@@ -1,8 +1,7 @@
 /** Measures the capacity of a running application on either platform, and saves the report. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Target } from '../../../client/src/app-client.ts';
-import { onPlatform } from '../../../client/src/connect.ts';
+import { onPlatform, type Target } from '@holdfast/client';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import { measureCapacity, type StageProgress } from './measure-capacity.ts';

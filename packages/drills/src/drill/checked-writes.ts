@@ -1,6 +1,6 @@
 /** Checks a drill's own writes after the fault, for its report. */
-import { messageOf } from '../../../base/src/errors.ts';
-import { counted } from '../../../base/src/format.ts';
+import { messageOf } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
 import type { DrillReport } from './report.ts';

@@ -1,6 +1,6 @@
 /** The catalogue of drills: what each does to a running installation, and what its users may notice. */
+import { DRILL_FAILURES } from '@holdfast/engine/status';
 import { FAULT_SECONDS, NODE_LOSS_SECONDS } from './faults/temporary-faults.ts';
-import { DRILL_FAILURES } from '../../../engine/src/scaling/canary/drill-canary.ts';
 
 export const DRILL_NAMES = [
   'kill-instance',

@@ -1,8 +1,7 @@
 /** Builds the part of a drill's environment that `AppClient` provides on both platforms. */
-import type { App } from '../../../spec/src/model.ts';
-import type { AppClient, Target } from '../../../client/src/app-client.ts';
-import { readLease } from '../../../client/src/database/health.ts';
-import { switchPrimary } from '../../../client/src/database/switchover.ts';
+import type { AppClient, Target } from '@holdfast/client';
+import { readLease, switchPrimary } from '@holdfast/client/database';
+import type { App } from '@holdfast/spec';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import type { DrillEnvironment } from './faults/fault.ts';

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { anyStatus, HEALTHY, OUTAGE, service } from '../../../engine/test/statuses.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { problemsOf } from '../../../engine/src/controller/problems/find-problems.ts';
+import { problemsOf, type AppStatus } from '@holdfast/engine/status';
+import { anyStatus, HEALTHY, OUTAGE, service } from '@holdfast/engine/testing/statuses';
 import { judgeFirstProblem, watchFirstProblem, judgeWithoutController } from './first-problem.ts';
 
 const NAMED = { named: 'database: no primary has been elected yet' };

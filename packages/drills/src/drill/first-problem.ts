@@ -2,13 +2,17 @@
  * Checks that the status names a drill's fault first. Each sampled status is judged by itself, and only if its raw states show the
  * fault. A fault that is repaired between two samples therefore fails nothing.
  */
-import { sleep } from '../../../base/src/sleep.ts';
-import type { ApplicationControl, AppStatus } from '../../../engine/src/controller/control.ts';
-import { problemsOf, scopeOf } from '../../../engine/src/controller/problems/find-problems.ts';
-import { isFault, type Problem } from '../../../engine/src/controller/problems/order-problems.ts';
-import { headline } from '../../../engine/src/controller/problems/problem-text.ts';
-import { firstLine } from '../../../base/src/format.ts';
-import { messageOf } from '../../../base/src/errors.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { firstLine } from '@holdfast/base/text';
+import {
+  headline,
+  isFault,
+  problemsOf,
+  scopeOf,
+  type ApplicationControl,
+  type AppStatus,
+  type Problem,
+} from '@holdfast/engine/status';
 
 export interface FirstProblem {
   /** The first line of a status that has named the fault. */

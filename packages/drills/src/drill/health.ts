@@ -1,10 +1,9 @@
 /** Waits for an application to be healthy, before a fault and after it. */
-import type { App } from '../../../spec/src/model.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { describeProblems } from '../../../client/src/problems.ts';
-import type { ApplicationControl } from '../../../engine/src/controller/control.ts';
+import { sleep } from '@holdfast/base';
+import { describeProblems } from '@holdfast/client';
+import type { ApplicationControl, ServiceStatus, Status } from '@holdfast/engine/status';
+import type { App } from '@holdfast/spec';
 import { Interrupted } from '../load/interrupted.ts';
-import type { ServiceStatus, Status } from '../../../engine/src/platform/status.ts';
 
 /** The time allowed for recovery on top of the file's own timeouts, in ms. */
 const RECOVERY_TIMEOUT = 90_000;

@@ -9,13 +9,17 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { counted } from '../../../base/src/format.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { connectionOptions, connectionUrl, parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { sleep } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import {
+  closeConnection,
+  connectionOptions,
+  connectionUrl,
+  DRILL_SCHEMA,
+  errorNumber,
+  parseConnectionUrl,
+} from '@holdfast/mariadb';
 import { Interrupted } from '../load/interrupted.ts';
-import { closeConnection } from '../../../mariadb/src/close-connection.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';
 import { requireFreeSchema } from './writes.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Receipt } from '../../../ledger/src/entry.ts';
+import type { Receipt } from '@holdfast/ledger/client';
 import { brokenReceipts } from './ledger-writes.ts';
 
 const numbered = (...numbers: number[]): Receipt[] =>

@@ -1,8 +1,7 @@
 /** Appends to the drill's own log and keeps the receipts. Afterwards the log must match every receipt. */
 import { randomUUID } from 'node:crypto';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { Ledger } from '../../../ledger/src/client/ledger.ts';
-import type { Entry, Receipt } from '../../../ledger/src/entry.ts';
+import { sleep } from '@holdfast/base';
+import type { Entry, Ledger, Receipt } from '@holdfast/ledger/client';
 import { untilAcknowledged, WRITE_PAUSE, type Writes } from './writes.ts';
 
 const LOG = 'holdfast-drill';

@@ -3,13 +3,9 @@
  * server has acknowledged. Those must all be there afterwards, whatever has crashed.
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { OperationError, sleep } from '@holdfast/base';
+import { closeConnection, connectionOptions, DRILL_SCHEMA, errorNumber } from '@holdfast/mariadb';
 import { Interrupted } from '../load/interrupted.ts';
-import { closeConnection } from '../../../mariadb/src/close-connection.ts';
 import { NO_SUCH_TABLE } from './old-version.ts';
 import {
   requireFreeSchema,

@@ -3,12 +3,8 @@
  * statements may fail.
  */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
-import { closeConnection } from '../../../mariadb/src/close-connection.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { closeConnection, connectionOptions, DRILL_SCHEMA, errorNumber } from '@holdfast/mariadb';
 import { WRITE_PAUSE, WRITES_TIMEOUT } from './writes.ts';
 
 const STATEMENTS = [

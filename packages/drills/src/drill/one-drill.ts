@@ -1,16 +1,12 @@
 /** Runs one drill: starts the users and the numbered writes, injects the fault, and collects the results. */
-import type { App } from '../../../spec/src/model.ts';
-import { hasSqlProxy, servicesWithAccount } from '../../../spec/src/service-access.ts';
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { counted } from '../../../base/src/format.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { scopeOf } from '../../../engine/src/controller/problems/find-problems.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { failoverReadiness } from '../../../mariadb-ha/src/cluster/failover-readiness.ts';
+import { defined, messageOf, OperationError, sleep } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { scopeOf, type Status } from '@holdfast/engine/status';
+import { DRILL_SCHEMA } from '@holdfast/mariadb';
+import { failoverReadiness } from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { hasSqlProxy, servicesWithAccount, type App } from '@holdfast/spec';
 import { Interrupted } from '../load/interrupted.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
 import { checkedWrites } from './checked-writes.ts';
 import type { Drill } from './drills.ts';
 import { DrillNotApplicable, type ActiveDrill, type DrillEnvironment, type Fault } from './faults/fault.ts';

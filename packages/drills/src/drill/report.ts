@@ -1,5 +1,5 @@
 /** Formats the result of a drill as text and as JSON. Pure. */
-import { counted } from '../../../base/src/format.ts';
+import { counted } from '@holdfast/base/text';
 import type { Drill } from './drills.ts';
 import type { RequestFinding } from './judge.ts';
 import type { Latency } from './latencies.ts';

@@ -2,13 +2,12 @@
  * Proves that the backups work: writes rows to a table of its own, drops it, and restores the moment in between on a scratch
  * server. It needs no virtual users, because the live data is never touched.
  */
-import { DRILL_TABLE } from '../../../backup/src/drill-table.ts';
-import { counted, timeText } from '../../../base/src/format.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import type { ShowProgress } from '../../../client/src/backup/backup-access.ts';
-import { connect } from '../../../client/src/connect.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { connect as connectDatabase, disconnect } from '../../../migrator/src/connection/connect.ts';
+import { DRILL_TABLE } from '@holdfast/backup';
+import { counted, timeText } from '@holdfast/base/text';
+import { connect, type Target } from '@holdfast/client';
+import type { ShowProgress } from '@holdfast/client/backup';
+import { DRILL_SCHEMA } from '@holdfast/mariadb';
+import { connect as connectDatabase, disconnect } from '@holdfast/migrator';
 
 export const RESTORE_DRILL = {
   name: 'restore',

@@ -1,8 +1,7 @@
 /** Runs drills on a running application, on either platform. */
+import { messageOf } from '@holdfast/base';
+import { onPlatform, type Target } from '@holdfast/client';
 import type * as ClusterUndo from './kubernetes/undo.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { onPlatform } from '../../../client/src/connect.ts';
 import { drillsOn, type Drill } from './drills.ts';
 import type { DrillSettings } from './environment.ts';
 import { runOneDrill } from './one-drill.ts';

@@ -1,8 +1,7 @@
 /**
  * The timeline of one drill: baseline, fault, recovery, and the verdict on the requests. The caller supplies the fault.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
+import { OperationError, sleepOrThrow } from '@holdfast/base';
 import type { RequestRecord } from '../load/request-record.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';

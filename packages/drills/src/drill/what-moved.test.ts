@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Status } from '../../../engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
 import { whatWasLost } from './what-moved.ts';
 
 function status(epoch: number, lostAt?: number): Status {

@@ -1,7 +1,7 @@
 /** Compares the status before and after a drill, to report what has moved and what was lost. Pure. */
-import { percent } from '../../../base/src/format.ts';
-import type { ServiceStatus, Status } from '../../../engine/src/platform/status.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { percent } from '@holdfast/base/text';
+import type { ServiceStatus, Status } from '@holdfast/engine/status';
+import { SLOTS } from '@holdfast/sessions/protocol';
 
 export function whatMoved(before: Status, after: Status): string[] {
   const services = after.services.flatMap((service) => movedIn(earlier(before, service.name), service));

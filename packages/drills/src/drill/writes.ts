@@ -1,9 +1,6 @@
 /** The writes that a drill makes itself, so that there is something to lose. */
-import { abortable } from '../../../base/src/abortable.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { DRILL_SCHEMA } from '../../../mariadb/src/accounts.ts';
-import { parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { abortable, pollUntil, UserError } from '@holdfast/base';
+import { DRILL_SCHEMA, parseConnectionUrl } from '@holdfast/mariadb';
 import { Interrupted } from '../load/interrupted.ts';
 
 /** The pause between two writes, in ms. */

@@ -1,4 +1,4 @@
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 
 /** Thrown when the user interrupts a load test. */
 export class Interrupted extends OperationError {

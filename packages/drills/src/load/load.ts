@@ -1,7 +1,7 @@
 /** Controls the load generator processes, each of which runs a share of the users, and merges their results. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { machineTime, type RequestRecord } from './request-record.ts';
 import { encoded, merged, percentile } from './latencies.ts';
 import type { LoadCommand, LoadPart, LoadReply, StagePart, StagePlan } from './messages.ts';

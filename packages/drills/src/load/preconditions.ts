@@ -1,10 +1,8 @@
 /** The checks and options that `capacity` and `drill` share on both platforms. */
-import type { App } from '../../../spec/src/model.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { AppClient, Target } from '../../../client/src/app-client.ts';
-import { describeProblems, targetFlags } from '../../../client/src/problems.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { pollUntil, UserError } from '@holdfast/base';
+import { describeProblems, targetFlags, type AppClient, type Target } from '@holdfast/client';
+import type { AppStatus } from '@holdfast/engine/status';
+import type { App } from '@holdfast/spec';
 import type { ScenarioChoice } from './scenario/find-scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
 

@@ -1,10 +1,7 @@
 /** Inserts a scenario's users into the database before the load, and removes them afterwards. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { abortable } from '../../../base/src/abortable.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { closeConnection } from '../../../mariadb/src/close-connection.ts';
+import { abortable, messageOf, OperationError, sleep, UserError } from '@holdfast/base';
+import { closeConnection, connectionOptions } from '@holdfast/mariadb';
 import type { Users } from './scenario/scenario.ts';
 
 /** How long the database may be unavailable, and the pause between attempts, in ms. */

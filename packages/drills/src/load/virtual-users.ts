@@ -1,6 +1,6 @@
 /** Runs the virtual users of an application, and makes sure that nothing of them is left afterwards. */
 import { availableParallelism } from 'node:os';
-import { ownProgram } from '../../../base/src/own-program.ts';
+import { ownProgram } from '@holdfast/base/processes';
 import { Load } from './load.ts';
 import { withData } from './prepared-data.ts';
 import type { Scenario } from './scenario/scenario.ts';

@@ -1,5 +1,5 @@
 /** Tries each step of a guessed scenario once before any load, to find those that work. */
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { chosen } from './scenario/default-scenario.ts';
 import type { Scenario, Step } from './scenario/scenario.ts';
 import type { LoadPart } from './messages.ts';

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { appFromData } from '@holdfast/spec/parse';
 import type {
   InstanceObservation,
   ObjectObservation,
@@ -10,8 +12,6 @@ import type {
 import type { ResolvedApp } from '../platform/platform.ts';
 import { sampleInstance } from '../../test/sample-observations.ts';
 import { componentOfStep } from '../platform/step.ts';
-import { equallyWeighted } from '../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../router/src/tables/steady.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
 import { CLUSTER_PHASES, isSettled, plan, type NamedPhasePlan } from './plan.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ComparisonStatus } from '../../../mariadb-ha/src/verify/comparison-status.ts';
+import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
 import { healthConditions } from './health-conditions.ts';
 
 function conditionOf(given?: Partial<ComparisonStatus>): string | undefined {

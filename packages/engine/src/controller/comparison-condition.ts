@@ -1,5 +1,5 @@
 /** Says whether the database's servers have the same data, for the App's condition and the dashboard. Pure. */
-import type { ComparisonStatus } from '../../../mariadb-ha/src/verify/comparison-status.ts';
+import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
 import type { StatusCondition } from './status-condition.ts';
 
 /** A message names this many tables of a server. */

@@ -3,13 +3,11 @@
  * `kubectl wait` use to decide whether a resource is ready. Each message says what is the case and, if a person must
  * act, what to do. Pure.
  */
-import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/src/messages.ts';
-import { withTargetFlags } from '../../../base/src/advice.ts';
-import { firstLine } from '../../../base/src/format.ts';
-import { withoutQuotes } from '../../../base/src/quoted-text.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { isHoldReason } from '../../../mariadb/src/migration-hold.ts';
-import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
+import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { defined, withTargetFlags } from '@holdfast/base';
+import { firstLine, withoutQuotes } from '@holdfast/base/text';
+import { isDataLost } from '@holdfast/mariadb-ha/status';
+import { isHoldReason } from '@holdfast/mariadb/tables';
 import type { Status } from '../platform/status.ts';
 import { healthConditions } from './health-conditions.ts';
 import { problemsOf } from './problems/find-problems.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { appFromData } from '../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import type {
   ContractObservation,
   InstanceObservation,

@@ -5,8 +5,7 @@
  * Invariant: a contract starts only while every running instance belongs to the active release and the desired number
  * of them is ready. An application is ready without its contract.
  */
-import { compareVersions } from '../../../migrator/src/files/migration-set.ts';
-import { missingContractText } from '../../../migrator/src/release-phase.ts';
+import { compareVersions, missingContractText } from '@holdfast/migrator/files';
 import type { ContractObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
 import type { ContractStatus } from '../platform/status.ts';

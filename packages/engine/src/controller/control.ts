@@ -1,8 +1,8 @@
 /** The operations that a running application's controller offers, on both platforms. */
-import type { MetricsReport } from '../../../base/src/metrics/merge.ts';
+import type { MetricsReport } from '@holdfast/base/metrics';
+import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
 import type { History } from '../platform/history.ts';
 import type { NotifyTest, Status } from '../platform/status.ts';
-import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 import type { RolloutRequests } from '../scaling/rollout-request.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../spec/src/model.ts';
-import { parseApp } from '../../../spec/src/parse.ts';
+import type { App } from '@holdfast/spec';
+import { parseApp } from '@holdfast/spec/parse';
 import type { ObjectObservation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
 import { sampleObservation } from '../../test/sample-observations.ts';

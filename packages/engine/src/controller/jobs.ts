@@ -1,10 +1,8 @@
 /** Decides when scheduled jobs are held, on both platforms, and computes their status. Pure. */
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import { nextTick } from '../../../spec/src/jobs/ticks.ts';
-import type { ScheduledJob } from '../../../spec/src/model.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { timeText } from '../../../base/src/format.ts';
+import { defined, OperationError, UserError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import type { ScheduledJob } from '@holdfast/spec';
+import { jobId, nextTick } from '@holdfast/spec/jobs';
 import type { JobObservation, JobStatus } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { PhaseInput } from './phase.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import { STABILIZATION_WINDOW_MS } from '../scaling/autoscaler.ts';
 import type { Desired } from './desired.ts';

@@ -1,9 +1,9 @@
 /** Says whether maintenance has taken effect, on both platforms. Pure. */
+import { eventHoldOf } from '@holdfast/mariadb-ha/status';
+import { bypassPath } from '@holdfast/router/config';
 import type { Status } from '../platform/status.ts';
 import { isHeld, servingOf, withServing } from '../release/serving.ts';
-import { bypassPath } from '../../../router/src/router/config/maintenance-lines.ts';
 import type { PhaseInput } from './phase.ts';
-import { eventHoldOf } from '../../../mariadb-ha/src/events/event-hold.ts';
 import type { DatabaseObservation, OpenToUsers } from '../platform/observation.ts';
 
 export function maintenanceStatus({

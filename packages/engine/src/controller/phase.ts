@@ -1,7 +1,7 @@
 /** The input and the output of a planning phase. */
+import type { OwnerTable } from '@holdfast/router/tables';
 import type { Observation } from '../platform/observation.ts';
 import type { Step } from '../platform/step.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
 import type { Desired } from './desired.ts';
 import type { CanaryEvidence } from '../scaling/canary/verdict.ts';
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { equallyWeighted, slotCounts, type OwnerTable } from '@holdfast/router/tables';
+import { ownerOf, steadyTable } from '@holdfast/router/testing';
+import { SLOTS } from '@holdfast/sessions/protocol';
+import { parseApp } from '@holdfast/spec/parse';
 import { servingOf, withServing } from '../release/serving.ts';
 import type { ReleaseStep } from '../release/state.ts';
 import type {
@@ -14,10 +17,6 @@ import type {
 import type { ResolvedApp } from '../platform/platform.ts';
 import { sampleInstance } from '../../test/sample-observations.ts';
 import { componentOfStep, type MachineStep } from '../platform/step.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
-import { ownerOf, slotCounts, type OwnerTable } from '../../../router/src/owner-table.ts';
-import { equallyWeighted } from '../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../router/src/tables/steady.ts';
 import { drillCanary } from '../scaling/canary/drill-canary.ts';
 import { CanaryWatch } from './canary/watch.ts';
 import type { Desired } from './desired.ts';

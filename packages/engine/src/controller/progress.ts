@@ -1,5 +1,5 @@
 /** How far the active version of each service is rolled out. Pure. */
-import type { Service } from '../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import type { RolloutObservation } from '../platform/observation.ts';
 import { isHeld } from '../release/serving.ts';
 import { instanceCount } from '../scaling/instance-count.ts';

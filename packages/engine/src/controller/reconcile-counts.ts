@@ -1,5 +1,5 @@
 /** Counts one application's reconciles, for the metrics of both controllers. */
-import { defineMetrics, type Sample } from '../../../base/src/metrics/exposition.ts';
+import { defineMetrics, type Sample } from '@holdfast/base/metrics';
 
 const samples = defineMetrics({
   holdfast_reconciles_total: 'Reconciles since this controller took over.',

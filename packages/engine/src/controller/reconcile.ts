@@ -3,9 +3,9 @@
  * so it can be interrupted anywhere and repeated by any controller. When nothing has changed it writes nothing.
  */
 import { randomUUID } from 'node:crypto';
-import type { App } from '../../../spec/src/model.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { defined, UserError } from '@holdfast/base';
+import type { OwnerTable, TableChange } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
 import type { Observation } from '../platform/observation.ts';
 import {
   SecretIsMissing,
@@ -17,8 +17,6 @@ import {
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
 import { componentOfStep, type ClusterStep, type Upkeep } from '../platform/step.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
 import { scalesByTraffic } from '../scaling/load.ts';
 import type { Desired } from './desired.ts';
 import type { HealthFacts } from './health-conditions.ts';

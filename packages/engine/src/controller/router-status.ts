@@ -1,7 +1,7 @@
 /** Adds what a router has noticed to a status, on both platforms. It changes no state, so no release waits for it. Pure. */
-import { defined } from '../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import { NOTHING_NOTICED } from '@holdfast/router/plan';
 import type { Status } from '../platform/status.ts';
-import { NOTHING_NOTICED } from '../../../router/src/router/router-report.ts';
 
 export function withRouterReport<Reported extends Status>(
   status: Reported,

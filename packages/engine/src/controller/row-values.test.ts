@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unquoted } from '@holdfast/base/text';
+import { diagnose } from '@holdfast/mariadb/server';
+import { failureText } from '@holdfast/migrator';
+import { MigrationFailure, type MigrationFile, type Statement } from '@holdfast/migrator/testing';
 import { HEALTHY, service } from '../../test/statuses.ts';
-import { unquoted } from '../../../base/src/quoted-text.ts';
-import { diagnose } from '../../../mariadb/src/server/diagnosis.ts';
-import type { MigrationFile, Statement } from '../../../migrator/src/files/migration-set.ts';
-import { failureText, MigrationFailure } from '../../../migrator/src/migration-failure.ts';
 import { conditionsOf, published } from './conditions.ts';
 import type { AppStatus } from './control.ts';
 import { concernsOf } from './notify/concerns.ts';

@@ -1,8 +1,8 @@
 /** Derives an application's metrics from its status, for both platforms. No label holds a user's key or free text. Pure. */
-import { defineMetrics, type Sample } from '../../../base/src/metrics/exposition.ts';
+import type { SiteStatus } from '@holdfast/backup/status';
+import { defineMetrics, type Sample } from '@holdfast/base/metrics';
 import { componentsOf } from '../platform/components.ts';
 import type { ServiceStatus, Status } from '../platform/status.ts';
-import type { SiteStatus } from '../../../backup/src/report.ts';
 
 const samples = defineMetrics({
   holdfast_app_state: 'Whether the application is in this state.',

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { equallyWeighted, type TableChange } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { parseApp } from '@holdfast/spec/parse';
 import type { InstanceObservation } from '../platform/observation.ts';
 import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import type { InstanceStatus, ServiceStatus } from '../platform/status.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
-import { equallyWeighted } from '../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../router/src/tables/steady.ts';
 import { statusOf, withStickySessions } from './status.ts';
 
 const app = parseApp(

@@ -1,10 +1,19 @@
 /** Computes an application's status from the desired state, an observation and the plan. Pure. */
-import type { App, Service } from '../../../spec/src/model.ts';
-import { restoreAdvice } from '../../../backup/src/messages.ts';
-import { volumesWithoutBackup } from '../../../spec/src/unprotected-volumes.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
+import { restoreAdvice } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
+import { isDataLost } from '@holdfast/mariadb-ha/status';
+import { isReplicated, type ReplicatedTable } from '@holdfast/router/handoff';
+import {
+  latestLoss,
+  NOBODY,
+  slotCounts,
+  WARM,
+  type LostSessions,
+  type OwnerTable,
+  type TableChange,
+} from '@holdfast/router/tables';
+import { volumesWithoutBackup, type App, type Service } from '@holdfast/spec';
 import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
 import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import {
@@ -15,10 +24,6 @@ import {
   type ServiceStatus,
   type Status,
 } from '../platform/status.ts';
-import { isReplicated, type ReplicatedTable } from '../../../router/src/handoff/replicated-table.ts';
-import { NOBODY, slotCounts, type OwnerTable } from '../../../router/src/owner-table.ts';
-import { latestLoss, type LostSessions, type TableChange } from '../../../router/src/table-history.ts';
-import { WARM } from '../../../router/src/warm-up.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import { contractStatus } from './contract.ts';
 import type { Desired } from './desired.ts';

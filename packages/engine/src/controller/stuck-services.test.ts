@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import type { InstanceObservation, Observation, RolloutObservation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
 import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
 import { sampleInstance, sampleObservation } from '../../test/sample-observations.ts';
 import type { Desired } from './desired.ts';

@@ -1,8 +1,7 @@
 /** Derives the router's backends from an application's services, without their instances. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { listeningServices } from '../../../spec/src/listening-services.ts';
-import type { App } from '../../../spec/src/model.ts';
-import type { BackendSpec, VersionSplit } from '../../../router/src/router/config/router-spec.ts';
+import { defined } from '@holdfast/base';
+import type { BackendSpec, VersionSplit } from '@holdfast/router/config';
+import { listeningServices, type App } from '@holdfast/spec';
 
 /** A service with handoff has no sticky sessions, because its users always follow the owner table. */
 export function backendsOf(

@@ -1,10 +1,9 @@
 /** Derives the settings of the backup process from an application. Pure. */
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { stopsForRestore } from '../../../spec/src/volumes.ts';
-import type { BackupSettings } from '../../../backup/src/settings.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { shapingSettings } from '../../../mariadb-ha/src/backup/replay-settings.ts';
+import type { BackupSettings } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
+import { shapingSettings } from '@holdfast/mariadb-ha/backup';
+import { stopsForRestore, type App } from '@holdfast/spec';
+import { jobId } from '@holdfast/spec/jobs';
 
 /** Returns undefined for an application without backups. */
 export function backupSettings(app: App): BackupSettings | undefined {

@@ -2,7 +2,7 @@
  * The components that Holdfast runs around an application's services. Progress, `status`, events and load tests all
  * iterate over this list, so a new component needs a schema in `status.ts` and an entry here. Pure.
  */
-import { restorableSentence } from '../../../backup/src/messages.ts';
+import { restorableSentence } from '@holdfast/backup/status';
 import type { ComponentName, ContractStatus, MemberStatus, Status } from './status.ts';
 
 interface Description {

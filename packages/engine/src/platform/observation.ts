@@ -2,17 +2,15 @@
  * A snapshot of a running application, as a platform sees it. It is a plain value, and it is the input of planning and
  * of `status`. All times are in ms since the epoch.
  */
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import type { BackupStatus } from '../../../backup/src/report.ts';
-import { needsOperator } from '../../../mariadb-ha/src/recovery/data-report.ts';
-import type { ServerState } from '../../../mariadb-ha/src/server/server-state.ts';
-import type { ParticipantState } from '../../../router/src/handoff/participant-client.ts';
-import type { RouterReport } from '../../../router/src/router/router-report.ts';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import type { BackupStatus } from '@holdfast/backup/status';
+import { needsOperator, type ComparisonStatus, type ServerState } from '@holdfast/mariadb-ha/status';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import type { ParticipantState } from '@holdfast/router/handoff';
+import type { RouterReport } from '@holdfast/router/plan';
+import type { Member } from '@holdfast/sessions/protocol';
 import type { LoadSample } from '../scaling/load.ts';
 import type { JobObservation } from './job-status.ts';
 import type { UnresponsiveProcess } from './status.ts';
-import type { ComparisonStatus } from '../../../mariadb-ha/src/verify/comparison-status.ts';
 
 /**
  * The lifecycle of an instance:

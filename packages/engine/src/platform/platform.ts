@@ -2,13 +2,12 @@
  * The interface between the controller and the platform that an application runs on. The controller decides; a platform
  * only observes and executes steps, and holds no desired state of its own.
  */
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import type { App, Service, SmokeRequest } from '../../../spec/src/model.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import type { VersionCounters } from '@holdfast/router/plan';
+import type { OwnerTable, TableChange } from '@holdfast/router/tables';
+import type { App, Service, SmokeRequest } from '@holdfast/spec';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
-import type { VersionCounters } from '../../../router/src/router/router-state.ts';
 import type { SmokeResult } from './smoke-request.ts';
 import type { Serving } from '../release/serving.ts';
 import type { ReleaseState, Version } from '../release/state.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { declaredUser, serviceUser } from '../../../mariadb/src/accounts.ts';
-import { POLICY_KEY } from '../../../mariadb/src/settings/default-settings.ts';
+import { declaredUser, serviceUser } from '@holdfast/mariadb';
+import { POLICY_KEY } from '@holdfast/mariadb/testing';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { publishedSettings } from './published-settings.ts';
 
 function appWith(web: object, database: object = {}): App {

@@ -1,7 +1,6 @@
-import type { App } from '../../../spec/src/model.ts';
-import { servicesWithAccount } from '../../../spec/src/service-access.ts';
-import { settingsWithPolicy } from '../../../mariadb/src/account-limits.ts';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
+import { settingsWithPolicy } from '@holdfast/mariadb';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { servicesWithAccount, type App } from '@holdfast/spec';
 
 /** Returns what a platform publishes to the running database servers of an application. */
 export function publishedSettings(app: Pick<App, 'services' | 'database'>): DatabaseSettings {

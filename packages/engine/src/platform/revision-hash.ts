@@ -5,10 +5,8 @@
  * Running instances carry their hash, so a service that has not changed must have the same hash in every release. That is why the
  * two layouts below must stay as they are, and why a new key must be absent from the model, not defaulted, when the file omits it.
  */
-import { getsDatabaseParts } from '../../../spec/src/database-variables.ts';
-import type { Service } from '../../../spec/src/model.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { getsDatabaseParts, type Service } from '@holdfast/spec';
 import { VARIABLES_ORDER, withSortedKeys } from './key-order.ts';
 
 type ServiceKey = keyof Service | `stateful.${keyof NonNullable<Service['stateful']>}`;

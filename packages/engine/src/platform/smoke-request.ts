@@ -2,10 +2,9 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { finished } from 'node:stream/promises';
-import type { SmokeRequest } from '../../../spec/src/model.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { sendRequest } from '../../../base/src/http-request.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { defined, sleep } from '@holdfast/base';
+import { sendRequest } from '@holdfast/base/network';
+import type { SmokeRequest } from '@holdfast/spec';
 
 export interface SmokeResult {
   readonly method: string;

@@ -4,9 +4,9 @@
  * Field names are released and must not change.
  */
 import * as z from 'zod';
-import { backupStatusSchema } from '../../../backup/src/report.ts';
+import { backupStatusSchema } from '@holdfast/backup/status';
+import { comparisonStatusSchema } from '@holdfast/mariadb-ha/status';
 import { jobStatusSchema } from './job-status.ts';
-import { comparisonStatusSchema } from '../../../mariadb-ha/src/verify/comparison-status.ts';
 import { rolloutStatusSchema, verdictsSchema } from './rollout-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);

@@ -3,9 +3,9 @@
  * idempotent, and either finishes quickly or continues in the background, where the next observation shows its
  * progress.
  */
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import type { HandoffStep } from '../../../router/src/handoff/next-change.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
+import type { HandoffStep } from '@holdfast/router/handoff';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { jobId } from '@holdfast/spec/jobs';
 import type { InstanceStep } from '../scaling/rollout.ts';
 import type { ReleaseStep } from '../release/state.ts';
 import { PROCESSES } from './components.ts';

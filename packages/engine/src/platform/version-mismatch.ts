@@ -1,6 +1,6 @@
 /** Detects and describes version differences between the CLI, the controller and the charts. Pure. */
 import { compareVersions as compareSemVer, validate } from 'compare-versions';
-import type { Build } from '../../../base/src/own-build.ts';
+import type { Build } from '@holdfast/base/processes';
 
 /** The releases before 0.3.0 don't report a version. */
 export const UNREPORTED = '0.1.0 or 0.2.0';

@@ -2,13 +2,16 @@
  * Derives from the release state what may run and where traffic goes. The phases and the platforms read only this value, so they
  * need not know the steps of a canary or the roles of sites. It is plain JSON. Pure.
  */
-import type { App, Service } from '../../../spec/src/model.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { slotsOfShare } from '../../../sessions/src/protocol/slot.ts';
-import type { RouterSpec, VersionSplit } from '../../../router/src/router/config/router-spec.ts';
-import { DEFAULT_PAGE, DEFAULT_RETRY_AFTER } from '../../../router/src/router/config/maintenance-lines.ts';
-import type { SlotSplit } from '../../../router/src/version-slots.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import {
+  DEFAULT_PAGE,
+  DEFAULT_RETRY_AFTER,
+  type RouterSpec,
+  type VersionSplit,
+} from '@holdfast/router/config';
+import type { SlotSplit } from '@holdfast/router/tables';
+import { slotsOfShare } from '@holdfast/sessions/protocol';
+import type { App, Service } from '@holdfast/spec';
 import {
   ALL_USERS,
   isRolledBack,

@@ -11,7 +11,7 @@
  * A release is all or nothing: it is either accepted as a whole, or the last known good version becomes active again. The phases
  * decide when an event is due, and `serving.ts` derives from the state what may run.
  */
-import type { App, Service } from '../../../spec/src/model.ts';
+import type { App, Service } from '@holdfast/spec';
 import { canariesAfter, withdrawn, type Canaries, type Release } from '../scaling/canary/canary.ts';
 
 export interface Version {

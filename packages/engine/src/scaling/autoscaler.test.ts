@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { InstanceCount, Service } from '../../../spec/src/model.ts';
-import { seededRandom } from '../../../base/src/seeded-random.ts';
+import { seededRandom } from '@holdfast/base';
+import type { Service } from '@holdfast/spec';
+import type { InstanceCount } from '@holdfast/spec/testing';
 import type { InstanceLoad, LoadSample } from './load.ts';
 import { STABILIZATION_WINDOW_MS, scaleByLoad, type AutoscalerState } from './autoscaler.ts';
 

@@ -2,7 +2,7 @@
  * The autoscaler. It scales up immediately, but scales down only after the load has been lower for a while, so that a
  * short lull causes no restarts or session moves. It follows the rules of a HorizontalPodAutoscaler. Pure.
  */
-import type { Service } from '../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import { recommendCount, isAutoscaled, type ScaleRecommendation, type LoadSample } from './load.ts';
 
 /** The scale-down stabilization window, in ms. */

@@ -1,4 +1,4 @@
-import type { Service } from '../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 
 /**
  * Returns a service's desired number of instances, within the file's bounds.

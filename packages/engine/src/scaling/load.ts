@@ -1,6 +1,6 @@
 /** Load samples, and the number of instances that a load needs. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import type { Service } from '../../../spec/src/model.ts';
+import { defined } from '@holdfast/base';
+import type { Service } from '@holdfast/spec';
 
 /** The load of one instance. Metrics that are unknown or not needed are absent. */
 export interface InstanceLoad {

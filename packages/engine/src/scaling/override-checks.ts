@@ -1,6 +1,6 @@
 /** Validates the arguments of `scale` and `restart`. Pure. */
-import { UserError } from '../../../base/src/errors.ts';
-import type { App, Service } from '../../../spec/src/model.ts';
+import { UserError } from '@holdfast/base';
+import type { App, Service } from '@holdfast/spec';
 
 /** @throws UserError when there is no service with this name */
 export function requireService({ services }: App, name: string): Service {

@@ -5,7 +5,7 @@
  * Invariants: an instance is only drained while enough others are ready, and an instance of a new revision must be
  * ready before an old one goes. A `replacement` gives up the second for another: old and new instances never use the same data at once.
  */
-import { restartsIn } from '../../../base/src/backoff.ts';
+import { restartsIn } from '@holdfast/base';
 
 /** The fields of an instance that a rollout depends on. `InstanceObservation` in platform/observation.ts documents them. */
 export interface RolloutInstance {

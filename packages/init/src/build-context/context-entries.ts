@@ -3,8 +3,8 @@ import { existsSync, statSync, type Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import dockerignore from '@balena/dockerignore';
-import { UserError } from '../../../base/src/errors.ts';
-import type { Build } from '../../../spec/src/service-model.ts';
+import { UserError } from '@holdfast/base';
+import type { Build } from '@holdfast/spec';
 
 /** A folder whose files may get into an image, with absolute paths. */
 export interface ContextFolder {

@@ -1,11 +1,9 @@
 /** Decides what `init` adds to the ignore file of each build context. */
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { UserError } from '../../../base/src/errors.ts';
-import { unlessMissing } from '../../../base/src/files.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
-import { APP_FILE_NAME } from '../../../spec/src/locate.ts';
-import type { Build } from '../../../spec/src/service-model.ts';
+import { orUndefined, UserError } from '@holdfast/base';
+import { unlessMissing } from '@holdfast/base/files';
+import { APP_FILE_NAME, type Build } from '@holdfast/spec';
 import { contextFolders, ignoreLine, type ContextFolder } from './context-entries.ts';
 import { namedSecrets } from './named-secrets.ts';
 import { namedByDockerfile, privateFiles, STATE_LINE } from './private-files.ts';

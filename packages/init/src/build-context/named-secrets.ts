@@ -2,9 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import { UserError } from '../../../base/src/errors.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
-import { entriesOf, valueAt } from '../../../base/src/raw-value.ts';
+import { entriesOf, orUndefined, UserError, valueAt } from '@holdfast/base';
 import { loadProject } from '../compose/project/load-project.ts';
 
 const PROJECT_FILE = /^((docker-)?compose\b.*|holdfast\b.*)\.ya?ml$/;

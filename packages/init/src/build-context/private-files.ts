@@ -6,7 +6,7 @@ import { accessSync, constants, existsSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import * as zlib from 'node:zlib';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
 import { sourcesOf } from '../compose/image-config.ts';
 import { contextEntries, ignoreLine, type ContextFolder } from './context-entries.ts';
 import { kindByContent, kindByName, kindOfRepository } from './file-kinds.ts';

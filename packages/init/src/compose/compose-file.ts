@@ -1,9 +1,8 @@
 /** Generates `holdfast.yaml` from a Compose project, with the list of what was not translated. Pure. */
 import { Document, isCollection, isPair, isScalar, visit } from 'yaml';
-import { entriesOf, isMap, valueAt } from '../../../base/src/raw-value.ts';
-import { PORTABLE_YAML } from '../../../base/src/yaml-output.ts';
-import { FileError, formatPath, type FileProblem } from '../../../spec/src/file-error.ts';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { entriesOf, isMap, valueAt } from '@holdfast/base';
+import { PORTABLE_YAML } from '@holdfast/base/yaml';
+import { FileError, formatPath, parseApp, type FileProblem } from '@holdfast/spec/parse';
 import type { FolderFacts } from '../folder-facts.ts';
 import { initFile } from '../init-file.ts';
 import type { ComposeSecrets } from './compose-secrets.ts';

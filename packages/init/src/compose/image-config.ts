@@ -1,7 +1,7 @@
 /** What an image declares, in the form of an OCI image configuration, and what a Dockerfile adds to its base image. Pure. */
 import { posix } from 'node:path';
 import * as z from 'zod';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
 import type { ComposeService } from './project/compose-schema.ts';
 import { interpolate } from './project/interpolate.ts';
 import { splitWords } from './shell-words.ts';

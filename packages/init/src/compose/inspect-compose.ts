@@ -1,11 +1,10 @@
 /** Reads a folder's Compose project, and the files and images that it refers to. */
 import { glob, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import type { Environment } from '../../../base/src/environment.ts';
-import { fileText } from '../../../base/src/file-text.ts';
+import type { Environment } from '@holdfast/base';
+import { fileText } from '@holdfast/base/files';
+import { readEnvFile, readText } from '@holdfast/spec/parse';
 import { ignoreRules } from '../build-context/context-entries.ts';
-import { readEnvFile } from '../../../spec/src/env-file.ts';
-import { readText } from '../../../spec/src/load.ts';
 import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './image-config.ts';
 import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';

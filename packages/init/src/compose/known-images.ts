@@ -1,5 +1,5 @@
 /** What a service's image declares. Tables of common images stand in where it could not be looked up. Pure. */
-import { keysOf } from '../../../base/src/raw-value.ts';
+import { keysOf } from '@holdfast/base';
 import { baseImageOf, builtConfig, variableEntries, type ImageConfig } from './image-config.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import type { ComposeService } from './project/compose-schema.ts';

@@ -1,6 +1,6 @@
 /** Lists the files that a container gets from bind mounts, `secrets` and `configs`. Pure. */
 import { posix } from 'node:path';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import type { ComposeFacts } from './inspect-compose.ts';
 import type { ComposeMount, ComposeService } from './project/compose-schema.ts';
 

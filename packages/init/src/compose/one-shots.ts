@@ -1,6 +1,6 @@
 /** Finds the containers that run once, and turns those that prepare the database into `migrations.run`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import { databasesOf, pointsAt } from './database-use.ts';
 import { textsOf } from './peers.ts';
 import { referencesIn } from './references.ts';

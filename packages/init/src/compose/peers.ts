@@ -1,7 +1,7 @@
 /** Decides which Compose services are kept, and their names and ports. Pure. */
 import { posix } from 'node:path';
-import { entriesOf, keysOf, valueAt } from '../../../base/src/raw-value.ts';
-import { COMPONENT_NAMES } from '../../../spec/src/schema/service-schema.ts';
+import { entriesOf, keysOf, valueAt } from '@holdfast/base';
+import { COMPONENT_NAMES } from '@holdfast/spec/schema';
 import { freeName, toLabel } from '../recognise.ts';
 import { pointsAt } from './database-use.ts';
 import { dotenvOf, isActive, type ComposeFacts } from './inspect-compose.ts';

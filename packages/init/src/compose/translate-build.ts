@@ -1,8 +1,8 @@
 /** Names the image of a service that Compose builds, and finds the command that runs it from the folder. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { shellWord } from '../../../base/src/shell-command.ts';
-import { build as buildSchema } from '../../../spec/src/schema/service-schema.ts';
-import { unlessEmpty } from '../../../spec/src/to-service.ts';
+import { defined } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
+import { unlessEmpty } from '@holdfast/spec/parse';
+import { build as buildSchema } from '@holdfast/spec/schema';
 import type { FolderFacts } from '../folder-facts.ts';
 import { hasFile, recognise } from '../recognise.ts';
 import type { ComposeService } from './project/compose-schema.ts';

@@ -1,8 +1,7 @@
 /** Decides how a service gets the code and the `.env` that Compose gave it from the project's folder. Pure. */
 import { posix } from 'node:path';
-import { defined } from '../../../base/src/defined.ts';
-import { keysOf } from '../../../base/src/raw-value.ts';
-import { unlessEmpty } from '../../../spec/src/to-service.ts';
+import { defined, keysOf } from '@holdfast/base';
+import { unlessEmpty } from '@holdfast/spec/parse';
 import { dockerfileOf } from './image-config.ts';
 import { hasNoDatabaseClient, isRuntime, numericUser } from './known-images.ts';
 import { boundFiles } from './mounted-files.ts';

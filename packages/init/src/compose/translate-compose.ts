@@ -1,8 +1,7 @@
 /** Translates a Compose project into the data of `holdfast.yaml`. Pure. */
 import { posix } from 'node:path';
-import { defined } from '../../../base/src/defined.ts';
-import { entriesOf } from '../../../base/src/raw-value.ts';
-import { unlessEmpty } from '../../../spec/src/to-service.ts';
+import { defined, entriesOf } from '@holdfast/base';
+import { unlessEmpty } from '@holdfast/spec/parse';
 import { databaseUrlFor } from '../database-url.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';

@@ -1,7 +1,7 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { settingNumber, namesLike } from '../../../mariadb/src/settings/setting-notation.ts';
-import { unlessEmpty } from '../../../spec/src/to-service.ts';
+import { defined } from '@holdfast/base';
+import { namesLike, settingNumber } from '@holdfast/mariadb/options';
+import { unlessEmpty } from '@holdfast/spec/parse';
 import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
 import { translateLogins } from './translate-logins.ts';

@@ -1,6 +1,6 @@
 /** Translates `environment` and `env_file`. No secret is copied: it becomes a key of a secret instead. Pure. */
-import { DATABASE_PARTS } from '../../../spec/src/database-variables.ts';
-import { RESERVED_VARIABLES } from '../../../spec/src/schema/service-schema.ts';
+import { DATABASE_PARTS } from '@holdfast/spec';
+import { RESERVED_VARIABLES } from '@holdfast/spec/schema';
 import {
   filled,
   hasPlaceholder,

@@ -1,7 +1,7 @@
 /** Translates `volumes`, `secrets` and `configs` into `volumes` and `files`. Pure. */
 import { posix } from 'node:path';
-import { keysOf } from '../../../base/src/raw-value.ts';
-import { shellWord } from '../../../base/src/shell-command.ts';
+import { keysOf } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
 import { belongsToHost } from './inspect-compose.ts';
 import { boundFiles, type MountedFile } from './mounted-files.ts';
 import { anonymousSource } from './peers.ts';

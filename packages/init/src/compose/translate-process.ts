@@ -1,6 +1,6 @@
 /** Translates how a container is started and stopped. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { shellWord } from '../../../base/src/shell-command.ts';
+import { defined } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
 import { seconds } from './image-config.ts';
 import { numericUser } from './known-images.ts';
 import { hasPlaceholder, hidden, isSecretName, rewrite, type Placeholder } from './project/placeholder.ts';

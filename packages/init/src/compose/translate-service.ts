@@ -1,9 +1,8 @@
 /** Translates one Compose service. Pure. */
 import { posix } from 'node:path';
-import { defined } from '../../../base/src/defined.ts';
-import { entriesOf, valueAt } from '../../../base/src/raw-value.ts';
+import { defined, entriesOf, valueAt } from '@holdfast/base';
+import { unlessEmpty } from '@holdfast/spec/parse';
 import { databaseUrlFor } from '../database-url.ts';
-import { unlessEmpty } from '../../../spec/src/to-service.ts';
 import type { FolderFacts, ProgramFacts } from '../folder-facts.ts';
 import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';

@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inUrl } from '../../../base/src/host-and-port.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
 import { cachedFor } from './cached-for.ts';
 
 /** A bearer token, a client certificate, both or neither. */

@@ -1,5 +1,5 @@
 /** Builds the cluster information for a credential plugin that sets `provideClusterInfo`. Pure. */
-import { defined } from '../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import type { KubeConnection } from './connection.ts';
 import type { ClusterEntry } from './kubeconfig-file.ts';
 

@@ -3,12 +3,10 @@
  * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins). They are
  * cached until they expire or the API server rejects them.
  */
-import { excerpt } from '../../../base/src/excerpt.ts';
+import { defined, OperationError, parseJson, UserError } from '@holdfast/base';
+import { excerpt } from '@holdfast/base/text';
 import { execFile } from 'node:child_process';
 import * as z from 'zod';
-import { defined } from '../../../base/src/defined.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
 import type { Credentials, Environment } from './connection.ts';
 import type { ExecCluster } from './exec-cluster.ts';
 import { cachedFor } from './cached-for.ts';

@@ -5,7 +5,7 @@
 import { dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 const text = z.string().optional();
 const flag = z.boolean().optional();

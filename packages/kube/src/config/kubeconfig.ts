@@ -5,9 +5,8 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { defined } from '../../../base/src/defined.ts';
-import { errorCode, UserError } from '../../../base/src/errors.ts';
-import { checkedProxy, proxyFor } from '../../../base/src/proxy.ts';
+import { defined, errorCode, UserError } from '@holdfast/base';
+import { checkedProxy, proxyFor } from '@holdfast/base/network';
 import type { Credentials, Environment, KubeConnection } from './connection.ts';
 import { execCluster, type ExecCluster } from './exec-cluster.ts';
 import { pluginCredentials } from './exec-plugin.ts';

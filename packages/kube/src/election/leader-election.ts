@@ -3,8 +3,7 @@
  * partition or a pause never leaves two processes that both believe they lead, unless the leader's node is silent
  * (see `decide`). This is not fencing: a request in flight can still arrive late, so every write keeps its precondition.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { GrowingTimeout } from '../../../base/src/growing-timeout.ts';
+import { GrowingTimeout, OperationError } from '@holdfast/base';
 import type { KubeClient } from '../kube-client.ts';
 import { pause } from '../pause.ts';
 import { LeaderCandidate } from './candidate.ts';

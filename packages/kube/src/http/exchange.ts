@@ -4,8 +4,8 @@
  */
 import type http from 'node:http';
 import type https from 'node:https';
-import { defined } from '../../../base/src/defined.ts';
-import { connectionPool, ProxyFailure } from '../../../base/src/tunnel.ts';
+import { defined } from '@holdfast/base';
+import { connectionPool, ProxyFailure } from '@holdfast/base/network';
 import type { Credentials, KubeConnection } from '../config/connection.ts';
 import { KubeUnreachable } from '../kube-error.ts';
 import { PROBE_AFTER, type IncomingResponse, type SendRequest } from './send-request.ts';

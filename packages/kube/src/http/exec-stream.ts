@@ -1,8 +1,7 @@
 /** Connects streams to a command in a container. Unlike v4, `v5.channel.k8s.io` can close stdin (https://kep.k8s.io/4006). */
 import { Writable, type Readable } from 'node:stream';
 import type { WriteStream } from 'node:tty';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { parseJson, valueAt } from '@holdfast/base';
 import { written, type Channels } from './channels.ts';
 
 export interface ExecStreams {

@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
-import { untilTick } from '../../../base/src/sleep.ts';
+import { untilTick } from '@holdfast/base';
 import type { KubeConnection } from '../config/connection.ts';
 
 /** All values are in ms. */

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
-import { abortable } from '../../../base/src/abortable.ts';
-import { socketHost } from '../../../base/src/host-and-port.ts';
+import { abortable } from '@holdfast/base';
+import { socketHost } from '@holdfast/base/network';
 import type { PingedConnection } from './pinged-connection.ts';
 
 export interface OutgoingRequest {

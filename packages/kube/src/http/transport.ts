@@ -5,7 +5,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { errorCode } from '../../../base/src/errors.ts';
+import { errorCode } from '@holdfast/base';
 import type { KubeConnection } from '../config/connection.ts';
 import { openChannels, type ChannelRequest, type Channels } from './channels.ts';
 import { accessOptions, apiPool, Exchange, type ExchangeRequest } from './exchange.ts';

@@ -3,9 +3,8 @@
  * the last resource version, lists again if that version has expired, and resyncs periodically in case an event was
  * lost. It never shows an older state after a newer one.
  */
-import { restartDelay, type Backoff } from '../../../base/src/backoff.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { lines } from '../../../base/src/lines.ts';
+import { OperationError, restartDelay, type Backoff } from '@holdfast/base';
+import { lines } from '@holdfast/base/files';
 import type { KubeClient } from '../kube-client.ts';
 import { isThrottled, KubeApiError, KubeUnreachable, parseObject, type KubeStatus } from '../kube-error.ts';
 import { keyOf, type KubeObject, type ResourceType } from '../kube-object.ts';

@@ -3,8 +3,7 @@
  * key is never processed concurrently with itself, and a failure is retried with backoff. A key that is not queued, in
  * progress or failing uses no memory.
  */
-import { untilAborted } from '../../../base/src/abortable.ts';
-import { restartDelay, type Backoff } from '../../../base/src/backoff.ts';
+import { restartDelay, untilAborted, type Backoff } from '@holdfast/base';
 
 /** The clock that the queue uses, in ms. */
 export interface Timers {

@@ -1,19 +1,16 @@
 /** Reaches what the database does on a cluster, through its agents. That takes the migrator's password, as `database shell` does. */
-import { appFromData } from '../../../spec/src/parse.ts';
-import { client as callClient, type Remote } from '../../../base/src/calls/client.ts';
-import { OtherRelease } from '../../../base/src/calls/messages.ts';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { migratorUser } from '../../../mariadb/src/accounts.ts';
-import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '../../../mariadb/src/activity/watch-request.ts';
-import type { AgentActivity } from '../../../mariadb-ha/src/agent/activity-api.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import { fetchFromPod } from '../../../kube/src/pod-http.ts';
+import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
+import { client as callClient, OtherRelease, type Remote } from '@holdfast/base/calls';
+import type { Target } from '@holdfast/client';
+import { managedDatabase, requireStatistics, type ActivityAccess } from '@holdfast/client/database';
+import { fetchFromPod, RESOURCE_TYPES } from '@holdfast/kube';
+import { migratorUser } from '@holdfast/mariadb';
+import type { AgentActivity } from '@holdfast/mariadb-ha/agent';
+import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '@holdfast/mariadb/activity';
+import { appFromData } from '@holdfast/spec/parse';
 import { accountsSecret } from '../platform/objects/database-objects.ts';
 import { PORTS } from '../platform/objects/names.ts';
 import type { Secret } from '../platform/observe/kinds.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { managedDatabase, requireStatistics, type ActivityAccess } from '../../../client/src/database/activity.ts';
 import { readApp } from './app-access.ts';
 import { listPods } from './app-pods.ts';
 import { statusOfApp } from './app-status.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY } from '../../../engine/test/statuses.ts';
-import { replicationState } from '../../../client/src/database/members.ts';
+import { replicationState } from '@holdfast/client/database';
+import { HEALTHY } from '@holdfast/engine/testing/statuses';
 import { withAgentReports } from './agent-reports.ts';
 
 /** An API server that forwards no ports, and proxies only one path. */

@@ -2,16 +2,15 @@
  * Fetches each database member's position, replication lag and problems from its agent. These change with every write,
  * so the App's status does not carry them. Not every user has the permission to connect to pods.
  */
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { allUnquoted } from '../../../base/src/quoted-text.ts';
-import type { AgentState } from '../../../mariadb-ha/src/agent/agent-state.ts';
-import type { MemberState } from '../../../mariadb-ha/src/cluster/member.ts';
-import { volumeWarnings } from '../../../mariadb-ha/src/storage/volume-warning.ts';
-import { fetchFromPod, type PodClient } from '../../../kube/src/pod-http.ts';
+import { defined } from '@holdfast/base';
+import { allUnquoted } from '@holdfast/base/text';
+import { withMembers } from '@holdfast/client/database';
+import type { MemberStatus, Status } from '@holdfast/engine/status';
+import { fetchFromPod, type PodClient } from '@holdfast/kube';
+import type { MemberState } from '@holdfast/mariadb-ha/cluster';
+import { volumeWarnings, type AgentState } from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { PORTS } from '../platform/objects/names.ts';
-import type { MemberStatus, Status } from '../../../engine/src/platform/status.ts';
-import { withMembers } from '../../../client/src/database/members.ts';
 
 /** The timeout for an agent's response, in ms. */
 const ANSWER_TIMEOUT = 2_000;

@@ -1,8 +1,6 @@
 /** Reads and changes App resources. Every change uses optimistic concurrency and is retried on a conflict. */
-import { UserError } from '../../../base/src/errors.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isConflict, isNotFound } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import { isConflict, isNotFound, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { mergePatchOf } from './merge-patch.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
+import type { KubeClient } from '@holdfast/kube';
 import { ClusterControl } from './app-control.ts';
 
 test('an instance count is awaited until the controller has seen it, and may change afterwards', async () => {

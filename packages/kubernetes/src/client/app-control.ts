@@ -3,12 +3,12 @@
  * its annotations. While the API server is unreachable, the last known status is returned.
  */
 import { randomUUID } from 'node:crypto';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { ApplicationControl, AppStatus } from '../../../engine/src/controller/control.ts';
-import { KubeUnreachable } from '../../../kube/src/kube-error.ts';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import type { ApplicationControl, AppStatus, NotifyTest, RolloutRequests } from '@holdfast/engine/status';
+import { KubeUnreachable } from '@holdfast/kube';
+import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { ANNOTATIONS } from '../platform/objects/names.ts';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { appCondition } from '../platform/observe/readiness.ts';
@@ -18,8 +18,6 @@ import {
   scaleAnnotations,
   rolloutAnnotations,
 } from '../platform/state/overrides.ts';
-import type { NotifyTest } from '../../../engine/src/platform/status.ts';
-import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import {
   podUidOf,
@@ -31,7 +29,6 @@ import {
 import type { ClusterApp } from './connection.ts';
 import { explainUser } from './explain-user.ts';
 import { retryMigrations } from './retry-migrations.ts';
-import type { RolloutRequests } from '../../../engine/src/scaling/rollout-request.ts';
 
 /** The polling interval for an App, in ms. */
 export const PACE = 400;

@@ -1,7 +1,5 @@
 /** Finds the pods and other objects of an application by their labels. */
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import type { Selector } from '../../../kube/src/list.ts';
+import { RESOURCE_TYPES, type KubeClient, type Selector } from '@holdfast/kube';
 import { APP_LABEL } from '../platform/objects/names.ts';
 import { isConditionTrue, type Pod } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';

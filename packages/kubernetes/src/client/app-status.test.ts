@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isDecided } from '@holdfast/client/operations';
 import type { AppObject, Condition } from '../platform/observe/kinds.ts';
-import { BARE_STATUS } from '../../../engine/test/sample-observations.ts';
-import { isDecided } from '../../../client/src/readiness.ts';
+import { BARE_STATUS } from '@holdfast/engine/testing/sample-observations';
 import { statusOfApp, withPendingOverrides } from './app-status.ts';
 
 interface Seen {

@@ -1,11 +1,9 @@
 /** Converts the status of an App resource to the status that a machine would report. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { allUnquoted } from '../../../base/src/quoted-text.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { allUnquoted } from '@holdfast/base/text';
+import type { AppStatus, InstanceStatus, ServiceStatus, Status } from '@holdfast/engine/status';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { appCondition, readinessOf, type Readiness } from '../platform/observe/readiness.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../../../engine/src/platform/status.ts';
 
 /** Overrides that this client has written and that the controller may not have seen yet. */
 export interface PendingOverrides {

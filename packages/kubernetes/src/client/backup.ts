@@ -1,18 +1,18 @@
 /** Reaches the backups of an application on a cluster, by running each operation in its backup pod. */
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import type { OperationCalls, ResultOf } from '../../../backup/src/operations.ts';
-import { client as callClient, type Transport } from '../../../base/src/calls/client.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import type { OperationCalls, ResultOf } from '@holdfast/backup';
+import { OperationError } from '@holdfast/base';
+import { client as callClient, type Transport } from '@holdfast/base/calls';
+import type { Target } from '@holdfast/client';
+import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '@holdfast/client/backup';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { locationInPod } from '../platform/objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../platform/objects/names.ts';
 import { type Pod, type Secret } from '../platform/observe/kinds.ts';
 import { exportMark, isKeyExported } from '../platform/observe/observe-backup.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '../../../client/src/backup/backup-access.ts';
 import { readApp } from './app-access.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';

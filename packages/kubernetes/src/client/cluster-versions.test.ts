@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UNREPORTED } from '../../../engine/src/platform/version-mismatch.ts';
-import type { KubeObject } from '../../../kube/src/kube-object.ts';
+import { UNREPORTED } from '@holdfast/engine/status';
+import type { KubeObject } from '@holdfast/kube';
 import { refuseTooOld, versionsOf } from './cluster-versions.ts';
 
 function object(chart: string, rest: object): KubeObject {

@@ -1,14 +1,10 @@
 /** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
-import { defined } from '../../../base/src/defined.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { version } from '../../../base/src/own-build.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isForbidden, isNotFound } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../kube/src/kube-object.ts';
+import { defined, UserError, valueAt } from '@holdfast/base';
+import { version } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { clusterMismatch, UNREPORTED, type ClusterVersions } from '@holdfast/engine/status';
+import { isForbidden, isNotFound, RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
 import { CONTROLLERS } from '../platform/objects/names.ts';
-import { clusterMismatch, UNREPORTED, type ClusterVersions } from '../../../engine/src/platform/version-mismatch.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import type { AppRef } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 

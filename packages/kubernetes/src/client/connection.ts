@@ -1,14 +1,11 @@
 /** Connects to the cluster that a target names, and finds its App. */
-import { loadApp, readTexts } from '../../../spec/src/load.ts';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { readYaml } from '../../../spec/src/yaml-text.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { version } from '../../../base/src/own-build.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { inClusterConnection } from '../../../kube/src/config/connection.ts';
-import { KubeClient } from '../../../kube/src/kube-client.ts';
-import { kubeconfigConnection, kubeconfigContext } from '../../../kube/src/config/kubeconfig.ts';
-import type { Target } from '../../../client/src/app-client.ts';
+import { UserError, valueAt } from '@holdfast/base';
+import { version } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { KubeClient } from '@holdfast/kube';
+import { inClusterConnection, kubeconfigConnection, kubeconfigContext } from '@holdfast/kube/config';
+import { locateApp } from '@holdfast/spec';
+import { loadApp, readTexts, readYaml } from '@holdfast/spec/parse';
 import { appNames, type AppRef } from './app-access.ts';
 import { MANAGER } from './deploy/field-managers.ts';
 

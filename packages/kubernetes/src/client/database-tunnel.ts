@@ -3,13 +3,10 @@
  * would reveal every password. That reaches only the pod's loopback interface, where no proxy listens, so each connection picks its server.
  */
 import { PassThrough } from 'node:stream';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { targetFlags, type Relay, type Target, type UrlRequest } from '@holdfast/client';
+import type { MemberStatus } from '@holdfast/engine/status';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
-import type { MemberStatus } from '../../../engine/src/platform/status.ts';
-import type { Target, UrlRequest } from '../../../client/src/app-client.ts';
-import type { Relay } from '../../../client/src/local-port.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { statusOfApp } from './app-status.ts';

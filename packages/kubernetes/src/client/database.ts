@@ -1,20 +1,17 @@
 /** Reaches the database of an application on a cluster, through the API server. */
-import { appFromData } from '../../../spec/src/parse.ts';
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
-import type { DataStamp } from '../../../mariadb-ha/src/server/data-stamp.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { unlessForbidden } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { UserError, valueAt } from '@holdfast/base';
+import type { DatabaseClient, Target, UrlRequest } from '@holdfast/client';
+import { userOfLogin } from '@holdfast/client/database';
+import { RESOURCE_TYPES, unlessForbidden, type KubeClient } from '@holdfast/kube';
+import { connectionUrl } from '@holdfast/mariadb';
+import type { DataStamp } from '@holdfast/mariadb-ha/server';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { appFromData } from '@holdfast/spec/parse';
 import { ConfigMapLease } from '../platform/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../platform/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../platform/objects/names.ts';
 import type { Pod, Secret, StatefulSet } from '../platform/observe/kinds.ts';
 import { areMembers, isSingleServer } from '../platform/observe/observe-members.ts';
-import type { DatabaseClient, Target, UrlRequest } from '../../../client/src/app-client.ts';
-import { userOfLogin } from '../../../client/src/database/login.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';

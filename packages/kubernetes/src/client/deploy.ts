@@ -1,16 +1,15 @@
 /** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
 import { isDeepStrictEqual } from 'node:util';
-import { isBucket } from '../../../backup/src/store/location.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { notesForCluster } from '../../../spec/src/platform-keys.ts';
-import type { Environment } from '../../../base/src/environment.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { version } from '../../../base/src/own-build.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { isBucket } from '@holdfast/backup/options';
+import { UserError, valueAt, type Environment } from '@holdfast/base';
+import { version } from '@holdfast/base/processes';
+import { initialDataAdvice, targetFlags, type Target } from '@holdfast/client';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import { notesForCluster } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import type { Manifest } from '../platform/objects/manifest.ts';
 import type { Images } from '../platform/objects/container-settings.ts';
 import { renderedObjects } from '../platform/objects/rendered-objects.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import type { AppRef } from './app-access.ts';
 import { refuseTooOld, warnOfOtherVersions } from './cluster-versions.ts';
 import { connectCluster, type Cluster } from './connection.ts';
@@ -31,9 +30,6 @@ import { requireVolumes } from './doctor/volume-checks.ts';
 import { checkSecrets } from './deploy/check-secrets.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { initialDataHold } from './deploy/new-database.ts';
-import { AWAITS_INITIAL_DATA } from '../../../mariadb/src/migration-hold.ts';
-import { initialDataAdvice } from '../../../client/src/initial-data-advice.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
 
 export interface DeployRequest {
   readonly createNamespace?: boolean;

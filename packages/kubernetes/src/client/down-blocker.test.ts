@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { KubeObject, ObjectMeta, OwnerReference } from '../../../kube/src/kube-object.ts';
+import type { KubeObject, ObjectMeta, OwnerReference } from '@holdfast/kube';
 import { downBlocker } from './down-blocker.ts';
 
 const SHOP = { name: 'shop', namespace: 'live' };

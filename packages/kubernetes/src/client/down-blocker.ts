@@ -1,7 +1,7 @@
 /** Decides whether `down` may delete an App, which must lose no data and must not fight another tool. Pure. */
-import type { KubeObject, ObjectMeta } from '../../../kube/src/kube-object.ts';
+import type { KubeObject, ObjectMeta } from '@holdfast/kube';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
 import { ANNOTATIONS } from '../platform/objects/names.ts';
-import { AWAITS_INITIAL_DATA } from '../../../mariadb/src/migration-hold.ts';
 
 /** The labels and annotations by which GitOps tools mark what they would create again. */
 const GITOPS_MARKS = {

@@ -1,25 +1,20 @@
 /** Answers `explain` on a cluster, from the published owner table and the routers' sticky sessions. */
-import type { App } from '../../../spec/src/model.ts';
+import { forwardedFetch, isForbidden, parseObject, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { decodeStoredText, HISTORY_KEY, instanceState, pinState, TABLE_KEY } from '@holdfast/router/plan';
 import {
   explainKey,
+  ownerOfSlot,
+  parseHistoryText,
   remainingDrainTime,
   requireTable,
   routedKey,
   statefulServiceOf,
-  type Explanation,
   type ExplainedInstance,
   type ExplainRequest,
-} from '../../../router/src/explain.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../router/src/router/published-structure.ts';
-import { instanceState, pinState } from '../../../router/src/router/router-state.ts';
-import { parseHistoryText } from '../../../router/src/table-history.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isForbidden, parseObject } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import { forwardedFetch } from '../../../kube/src/pod-http.ts';
-import { slotOf } from '../../../sessions/src/protocol/slot.ts';
-import { findRequest, isFound } from '../../../sessions/src/protocol/find-session.ts';
-import { ownerOfSlot } from '../../../router/src/owner-table.ts';
+  type Explanation,
+} from '@holdfast/router/tables';
+import { findRequest, isFound, slotOf } from '@holdfast/sessions/protocol';
+import type { App } from '@holdfast/spec';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import type { ConfigMap, Secret } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';

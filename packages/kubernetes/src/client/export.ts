@@ -1,13 +1,12 @@
 /** Exports a `holdfast.yaml` as a Helm chart that needs no further values. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { notesForCluster } from '../../../spec/src/platform-keys.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
-import { isMissing, readIfThere } from '../../../base/src/files.ts';
-import { PACKAGE_FOLDER } from '../../../base/src/own-program.ts';
-import type { Target } from '../../../client/src/app-client.ts';
+import { defined, errorCode, OperationError, UserError } from '@holdfast/base';
+import { isMissing, readIfThere } from '@holdfast/base/files';
+import { PACKAGE_FOLDER } from '@holdfast/base/processes';
+import { initialDataAdvice, type Target } from '@holdfast/client';
+import { notesForCluster } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { connectCluster } from './connection.ts';
 import { pullSecretName, withDeployedAdditions } from './deploy/built-images.ts';
 import { bundleOf } from './deploy/bundle.ts';
@@ -17,7 +16,6 @@ import { EXPORT_HEADER, exportedChart, type ChartFiles } from './export/chart-te
 import { readDeployed, type Deployed } from './export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './export/secret-content.ts';
-import { initialDataAdvice } from '../../../client/src/initial-data-advice.ts';
 
 const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, service } from '../../../engine/test/statuses.ts';
+import { HEALTHY, service } from '@holdfast/engine/testing/statuses';
 import { healthOutput, type ProbeEvent } from './health-output.ts';
 
 const event = (name: string, output: string, minute: number): ProbeEvent => ({

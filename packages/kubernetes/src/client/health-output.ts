@@ -2,9 +2,9 @@
  * Reads what failing health checks have printed. The kubelet keeps that only in Events, which outlive the pods of a release that was
  * rolled back. It stays out of the App's status, because it may show a secret.
  */
-import { byCode, printable } from '../../../base/src/format.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../kube/src/kube-object.ts';
+import { byCode, printable } from '@holdfast/base/text';
+import type { AppStatus } from '@holdfast/engine/status';
+import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import type { ClusterApp } from './connection.ts';
 
 export interface ProbeEvent {

@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { apiError } from '../../../kube/src/kube-error.ts';
-import type { ResourceType } from '../../../kube/src/kube-object.ts';
-import type { History } from '../../../engine/src/platform/history.ts';
-import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
+import type { History, ServiceStatus } from '@holdfast/engine/status';
+import { apiError, type KubeClient, type ResourceType } from '@holdfast/kube';
 import { clusterHistory } from './history.ts';
 
 const ROUTER = {

@@ -3,20 +3,12 @@
  * from its Events. The controller is not involved.
  */
 import * as z from 'zod';
-import { messageOf } from '../../../base/src/errors.ts';
-import { isForbidden } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import type { History, RestoreEvent } from '../../../engine/src/platform/history.ts';
-import { mergeTraffic } from '../../../engine/src/platform/history/merge-traffic.ts';
-import { handoffSessions } from '../../../engine/src/platform/history/status-changes.ts';
-import type { Traffic } from '../../../engine/src/platform/history/traffic-recorder.ts';
+import { messageOf } from '@holdfast/base';
+import type { History, RestoreEvent, ServiceStatus } from '@holdfast/engine/status';
+import { handoffSessions, mergeTraffic, type Traffic } from '@holdfast/engine/watchers';
+import { isForbidden, RESOURCE_TYPES } from '@holdfast/kube';
 import { writeEvent } from '../platform/status/events.ts';
-import {
-  restoreEvent,
-  timelineOf,
-  type StoredEvent,
-} from '../platform/status/timeline-events.ts';
-import type { ServiceStatus } from '../../../engine/src/platform/status.ts';
+import { restoreEvent, timelineOf, type StoredEvent } from '../platform/status/timeline-events.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { reachRouters, type ReachableRouter } from './router-requests.ts';

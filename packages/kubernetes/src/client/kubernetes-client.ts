@@ -1,14 +1,6 @@
 /** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
-import { UserError } from '../../../base/src/errors.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { logLineAsText } from '../../../base/src/log.ts';
-import type { MetricsReport } from '../../../base/src/metrics/merge.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import type { History, RestoreEvent } from '../../../engine/src/platform/history.ts';
-import type { JobResult } from '../../../engine/src/platform/job-status.ts';
-import type { NotifyTest } from '../../../engine/src/platform/status.ts';
-import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
+import { logLineAsText, UserError } from '@holdfast/base';
+import type { MetricsReport } from '@holdfast/base/metrics';
 import type {
   AppClient,
   DatabaseClient,
@@ -18,8 +10,20 @@ import type {
   RouterAccess,
   RouterRequest,
   Target,
-} from '../../../client/src/app-client.ts';
-import type { InstalledBackup } from '../../../client/src/backup/backup-access.ts';
+} from '@holdfast/client';
+import type { InstalledBackup } from '@holdfast/client/backup';
+import { withRouterReport } from '@holdfast/engine';
+import type {
+  AppStatus,
+  History,
+  JobResult,
+  NotifyTest,
+  RestoreEvent,
+  RolloutRequests,
+} from '@holdfast/engine/status';
+import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { withAgentReports } from './agent-reports.ts';
 import { readApp } from './app-access.ts';
 import { ClusterControl, PACE } from './app-control.ts';
@@ -30,9 +34,7 @@ import { hasController } from './doctor/cluster-checks.ts';
 import { appPods, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
 import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
 import { routerReports } from './router-reports.ts';
-import { withRouterReport } from '../../../engine/src/controller/router-status.ts';
 import { withoutController } from './without-controller.ts';
-import type { RolloutRequests } from '../../../engine/src/scaling/rollout-request.ts';
 
 export async function connectKubernetes(target: Target): Promise<KubernetesClient> {
   return new KubernetesClient(await connectCluster(target), target);

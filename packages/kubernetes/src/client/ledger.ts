@@ -1,16 +1,19 @@
 /** Reaches the ledger of an application on a cluster, through a forwarded port or else the API server's service proxy. */
-import { UserError } from '../../../base/src/errors.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { parseObject } from '../../../kube/src/kube-error.ts';
-import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../../../kube/src/kube-object.ts';
-import { forwardedFetch } from '../../../kube/src/pod-http.ts';
-import { Ledger } from '../../../ledger/src/client/ledger.ts';
-import { eraseToken } from '../../../ledger/src/erase-token.ts';
-import { TOKEN_HEADER } from '../../../ledger/src/service/forward.ts';
+import { UserError } from '@holdfast/base';
+import type { LedgerAccess } from '@holdfast/client';
+import {
+  forwardedFetch,
+  objectPath,
+  parseObject,
+  RESOURCE_TYPES,
+  type KubeClient,
+  type ObjectRef,
+} from '@holdfast/kube';
+import { Ledger } from '@holdfast/ledger/client';
+import { eraseToken, TOKEN_HEADER } from '@holdfast/ledger/service';
 import { clusterCheckpoints } from '../platform/ledger-checkpoints.ts';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import type { Secret } from '../platform/observe/kinds.ts';
-import type { LedgerAccess } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';

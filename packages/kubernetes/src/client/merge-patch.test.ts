@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { isMap } from '../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
 import { mergePatchOf } from './merge-patch.ts';
 
 /** As RFC 7386, section 2, has it. */

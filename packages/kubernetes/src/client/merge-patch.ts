@@ -1,5 +1,5 @@
 /** JSON merge patches (RFC 7386). Pure. */
-import { isMap } from '../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
 
 /** Returns the patch that turns `from` into `to`. Both must be plain data without null. */
 export function mergePatchOf(from: unknown, to: unknown): unknown {

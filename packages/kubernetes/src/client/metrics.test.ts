@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BARE_STATUS } from '../../../engine/test/sample-observations.ts';
+import { BARE_STATUS } from '@holdfast/engine/testing/sample-observations';
 import { clusterMetrics, type MetricsClient } from './metrics.ts';
 
 const ref = { namespace: 'team', name: 'shop' };

@@ -1,17 +1,18 @@
 /** Reads an application's metrics from the pods that the caller may reach. */
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { exposition, SOURCE_TIMEOUT } from '../../../base/src/metrics/exposition.ts';
-import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../../base/src/metrics/merge.ts';
-import { statusMetrics } from '../../../engine/src/controller/status-metrics.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import type { Selector } from '../../../kube/src/list.ts';
-import { fetchFromPod, type PodClient } from '../../../kube/src/pod-http.ts';
+import { defined, messageOf, OperationError } from '@holdfast/base';
+import {
+  exposition,
+  gatherMetrics,
+  SOURCE_TIMEOUT,
+  type MetricsReport,
+  type MetricsSource,
+} from '@holdfast/base/metrics';
+import type { Status } from '@holdfast/engine/status';
+import { statusMetrics } from '@holdfast/engine/watchers';
+import { fetchFromPod, RESOURCE_TYPES, type KubeClient, type PodClient, type Selector } from '@holdfast/kube';
 import { PORTS, SERVICE_LABEL } from '../platform/objects/names.ts';
 import type { Pod } from '../platform/observe/kinds.ts';
 import { sqlProxyContainer } from '../platform/observe/sql-proxy-container.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
 import type { AppRef } from './app-access.ts';
 import { appSelector } from './app-pods.ts';
 import { CONTROLLER_PODS } from './logs/logs.ts';

@@ -1,16 +1,14 @@
 /** Reads the migration files that an App's Job would apply. */
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import type { MigrationSet } from '../../../migrator/src/files/migration-set.ts';
-import { parseMigrations, type SourceFile } from '../../../migrator/src/files/source.ts';
+import { OperationError, valueAt } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { parseMigrations, type MigrationSet, type SourceFile } from '@holdfast/migrator/files';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { migrationSource } from '../platform/objects/application-objects.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { backupPod } from './backup.ts';
 import type { ClusterApp } from './connection.ts';

@@ -2,13 +2,9 @@
  * The Job for `holdfast run` and `holdfast volume`. Its container only waits, and the command is started in it by exec, which misses no early output
  * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
-import { RUN_ID } from '../../../backup/src/options.ts';
-import type { App, Service } from '../../../spec/src/model.ts';
-import {
-  HOLDFAST_USER,
-  OWN_SECURITY,
-  ownResources,
-} from '../platform/objects/container-settings.ts';
+import { RUN_ID } from '@holdfast/backup/options';
+import type { App, Service } from '@holdfast/spec';
+import { HOLDFAST_USER, OWN_SECURITY, ownResources } from '../platform/objects/container-settings.ts';
 import { migrationFiles } from '../platform/objects/injected-containers.ts';
 import { manifest, ownerOf, type Manifest } from '../platform/objects/manifest.ts';
 import { labelsOf, selectorOf } from '../platform/objects/names.ts';

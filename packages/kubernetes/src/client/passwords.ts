@@ -1,25 +1,24 @@
 /** Rotates the database passwords of an application on a cluster, which are stored in Secrets. */
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { migratorUser } from '../../../mariadb/src/accounts.ts';
-import { accountsDigest, type AccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
-import { agentStateSchema } from '../../../mariadb-ha/src/agent/agent-state.ts';
+import { UserError } from '@holdfast/base';
+import { untilApplied, type PasswordRotation } from '@holdfast/client/database';
+import { fetchFromPod, RESOURCE_TYPES } from '@holdfast/kube';
+import { migratorUser, parseConnectionUrl } from '@holdfast/mariadb';
 import {
-  revokeOldValues,
-  keepsCertificate,
-  generateNextValues,
+  accountsDigest,
   activateNextValues,
+  generateNextValues,
+  keepsCertificate,
   replaceValue,
+  revokeOldValues,
+  type AccountFiles,
   type FileChanges,
-} from '../../../mariadb-ha/src/agent/rotation.ts';
-import { parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import { fetchFromPod } from '../../../kube/src/pod-http.ts';
+} from '@holdfast/mariadb-ha/agent';
+import { agentStateSchema } from '@holdfast/mariadb-ha/status';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { databaseServers, namesOf, PORTS } from '../platform/objects/names.ts';
 import { MIGRATOR_KEY } from '../platform/objects/service-environment.ts';
 import type { Deployment, Secret } from '../platform/observe/kinds.ts';
-import { untilApplied, type PasswordRotation } from '../../../client/src/database/password-rotation.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 

@@ -1,5 +1,5 @@
 /** How operations reach an application on a cluster. Each function loads its code on demand, so that a command starts quickly. */
-import type { PlatformAccess } from '../../../client/src/platform-access.ts';
+import type { PlatformAccess } from '@holdfast/client';
 
 export const clusterAccess: PlatformAccess = {
   connect: async (target) => (await import('./kubernetes-client.ts')).connectKubernetes(target),

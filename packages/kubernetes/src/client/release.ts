@@ -1,17 +1,16 @@
 /** Changes the version of an application on a cluster without its file. */
-import { UserError } from '../../../base/src/errors.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import { onPlatform, type Target } from '@holdfast/client';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import { historyOf } from '../platform/state/config-map-state-store.ts';
 import { namesOf, ANNOTATIONS } from '../platform/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { onPlatform } from '../../../client/src/connect.ts';
 import { changeApp } from './app-access.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { differences, mayShowOfSpec } from './deploy/differences.ts';
 import { releaseBefore, rollbackBlocker, withImages } from './deploy/releases.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
 import { commandSetOf, migrationCommand } from '../platform/objects/command-job.ts';
 import { digest } from '../platform/objects/manifest.ts';
 

@@ -1,10 +1,9 @@
 /** Jobs of migrations whose pods can't start, on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { KubeClient, ObjectRef, ResourceType } from '@holdfast/kube';
 import { BROKEN } from '../../test/simulation/simulated-kubernetes.ts';
 import { APP, releaseOf, Simulation, type Release } from '../../test/simulation/simulation.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import type { ObjectRef, ResourceType } from '../../../kube/src/kube-object.ts';
 import { ownerOf, type Manifest } from '../platform/objects/manifest.ts';
 import { retryMigrations } from './retry-migrations.ts';
 

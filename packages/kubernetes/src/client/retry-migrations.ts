@@ -1,6 +1,5 @@
 /** Retries migrations by deleting their Job. The controller creates a new Job if they are still due. */
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import { isConditionTrue, type Job, type Pod } from '../platform/observe/kinds.ts';
 import { startProblem } from '../platform/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';

@@ -1,5 +1,5 @@
 /** A change to an App that the controller has yet to roll out. */
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { ClusterControl } from './app-control.ts';
 import { releaseOf } from './app-status.ts';

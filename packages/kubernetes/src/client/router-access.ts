@@ -1,17 +1,14 @@
 /** Forwards a local port to an application's routers. Each connection picks a ready pod, so the port outlives any pod. */
 import { PassThrough, type Duplex } from 'node:stream';
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { isForbidden, isNotFound } from '../../../kube/src/kube-error.ts';
+import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
+import { listen, targetFlags, type RouterAccess, type RouterRequest, type Target } from '@holdfast/client';
+import { isForbidden, isNotFound } from '@holdfast/kube';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import type { Pod } from '../platform/observe/kinds.ts';
-import type { RouterAccess, RouterRequest, Target } from '../../../client/src/app-client.ts';
-import { targetFlags } from '../../../client/src/problems.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
-import { listen } from '../../../client/src/local-port.ts';
 
 /** How long a connection waits for a ready router, in ms. */
 const ROUTER_TIMEOUT = 30_000;

@@ -2,10 +2,10 @@
  * Asks each router what it has noticed in its traffic. No watch announces that, so the App's status does not carry it.
  * A router that cannot be asked adds nothing, because not every user may connect to pods, and 0.4.0 has no report.
  */
-import { fetchFromPod, type PodClient } from '../../../kube/src/pod-http.ts';
+import { fetchFromPod, type PodClient } from '@holdfast/kube';
+import { NOTHING_NOTICED, type RouterReport } from '@holdfast/router/plan';
 import { PORTS } from '../platform/objects/names.ts';
 import type { Pod } from '../platform/observe/kinds.ts';
-import { NOTHING_NOTICED, type RouterReport } from '../../../router/src/router/router-report.ts';
 
 /** The timeout for a router's response, in ms. */
 const ANSWER_TIMEOUT = 2_000;

@@ -1,11 +1,8 @@
 /** Queries the routers' state API through the API server, because the user's machine cannot reach pods. */
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { apiError } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import { forwardedFetch, proxiedFetch } from '../../../kube/src/pod-http.ts';
+import { apiError, forwardedFetch, proxiedFetch, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { TOKEN_HEADER } from '@holdfast/router/plan';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import { conditionOf, type Secret } from '../platform/observe/kinds.ts';
-import { TOKEN_HEADER } from '../../../router/src/router/router-state.ts';
 import type { AppRef } from './app-access.ts';
 import { listPods } from './app-pods.ts';
 

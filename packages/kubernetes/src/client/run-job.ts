@@ -1,16 +1,14 @@
 /** Runs a job on a cluster, and follows it to its end. */
 import { randomBytes } from 'node:crypto';
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { requireRunnable } from '../../../engine/src/controller/jobs.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
-import type { JobResult } from '../../../engine/src/platform/job-status.ts';
+import { OperationError, pollUntil, UserError, valueAt } from '@holdfast/base';
+import type { LogLine, Target } from '@holdfast/client';
+import { requireRunnable } from '@holdfast/engine';
+import type { JobResult } from '@holdfast/engine/status';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { jobId } from '@holdfast/spec/jobs';
 import { cronJobName, requestedJob, type CronJob } from '../platform/jobs/cron-jobs.ts';
 import { JOB_LABEL, resultOf, runOf } from '../platform/jobs/observe-jobs.ts';
 import type { Job, Pod } from '../platform/observe/kinds.ts';
-import type { LogLine, Target } from '../../../client/src/app-client.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { statusOfApp } from './app-status.ts';

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { written } from '../../../kube/src/http/channels.ts';
+import { written } from '@holdfast/kube/testing';
 import { runScript, type ExecScript } from './run-script.ts';
 
 /** Runs the script in a real shell, and delivers its output in pieces. As Kubernetes does, it reports success after a loss. */

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { Writable } from 'node:stream';
-import type { ExecStreams } from '../../../kube/src/http/exec-stream.ts';
+import type { ExecStreams } from '@holdfast/kube';
 
 export type ExecScript = (script: string, streams: ExecStreams) => Promise<number | undefined>;
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { KubeApiError } from '../../../kube/src/kube-error.ts';
+import { KubeApiError, type KubeClient } from '@holdfast/kube';
 import { clusterSecrets } from './secrets.ts';
 
 test('a new secret is said to replace instances only where an App may exist', async () => {

@@ -1,13 +1,12 @@
 /** The Secrets in an application's namespace. */
-import { UserError } from '../../../base/src/errors.ts';
-import { KubeApiError, isNotFound } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, versionOf } from '../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import type { SecretStore } from '@holdfast/client/operations';
+import { isNotFound, KubeApiError, RESOURCE_TYPES, versionOf } from '@holdfast/kube';
 import { manifest } from '../platform/objects/manifest.ts';
 import { APP_LABEL, SECRET_LABEL } from '../platform/objects/names.ts';
 import type { Secret } from '../platform/observe/kinds.ts';
 import type { Cluster } from './connection.ts';
 import { createNamespace } from './deploy/create-namespace.ts';
-import type { SecretStore } from '../../../client/src/secrets/secrets.ts';
 
 export function clusterSecrets(cluster: Cluster): SecretStore {
   const { client, namespace } = cluster;

@@ -1,13 +1,11 @@
 /** Stops an application on a cluster by deleting its App, which keeps its volumes and passwords. */
-import { locateApp } from '../../../spec/src/locate.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { counted } from '../../../base/src/format.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { isConflict } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/src/kube-object.ts';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import type { Target } from '@holdfast/client';
+import { isConflict, RESOURCE_TYPES, versionOf, type KubeObject } from '@holdfast/kube';
+import { locateApp } from '@holdfast/spec';
 import { namesOf } from '../platform/objects/names.ts';
 import type { AppObject } from '../platform/observe/kinds.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { requireAppType } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { appSelector, listPods } from './app-pods.ts';

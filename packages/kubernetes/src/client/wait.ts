@@ -1,16 +1,12 @@
 /** Waits for an App to become ready. It needs permission to get that one App, and nothing else. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isForbidden, KubeUnreachable } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { onPlatform, type Target } from '@holdfast/client';
+import { awaitsInitialData } from '@holdfast/client/database';
+import { isForbidden, KubeUnreachable, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { readinessOf, type Readiness } from '../platform/observe/readiness.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { onPlatform } from '../../../client/src/connect.ts';
 import { requireAppType, type AppRef } from './app-access.ts';
 import { connectCluster, connectFromPod, findClusterApp } from './connection.ts';
-import { awaitsInitialData } from '../../../client/src/database/awaits-initial-data.ts';
 import { statusOfApp } from './app-status.ts';
 
 /** The polling interval, in ms. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY } from '../../../engine/test/statuses.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import type { AppStatus } from '@holdfast/engine/status';
+import { HEALTHY } from '@holdfast/engine/testing/statuses';
 import type { Pod } from '../platform/observe/kinds.ts';
-import { BARE_STATUS, readyInstance } from '../../../engine/test/sample-observations.ts';
+import { BARE_STATUS, readyInstance } from '@holdfast/engine/testing/sample-observations';
 import { withoutController } from './without-controller.ts';
 
 const instances = ['a', 'b', 'c'].map((id) => readyInstance(id));

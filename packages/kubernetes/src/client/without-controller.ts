@@ -1,10 +1,9 @@
 /** Corrects the stale status of an App whose controller is down, using the current state of its pods. Pure. */
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
+import { hostAndPort } from '@holdfast/base/network';
+import { withMembers } from '@holdfast/client/database';
+import type { AppStatus, InstanceStatus, ServiceStatus } from '@holdfast/engine/status';
 import { SERVICE_LABEL } from '../platform/objects/names.ts';
 import { isConditionTrue, mainPortOf, time, type Pod } from '../platform/observe/kinds.ts';
-import type { InstanceStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
-import { withMembers } from '../../../client/src/database/members.ts';
 
 const REASON =
   'no controller is ready (holdfast doctor), so nothing reconciles this application. Its pods are shown as they are now, and everything else as last reported';

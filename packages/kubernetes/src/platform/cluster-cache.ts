@@ -2,11 +2,16 @@
  * The controller's informer cache. It holds a copy of every object that belongs to an application and keeps it current
  * with watches, so reads cost no request.
  */
-import { valueAt } from '../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isNotFound } from '../../../kube/src/kube-error.ts';
-import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../kube/src/kube-object.ts';
-import { Informer, type InformerOptions } from '../../../kube/src/watch/informer.ts';
+import { valueAt } from '@holdfast/base';
+import {
+  isNotFound,
+  keyOf,
+  RESOURCE_TYPES,
+  type KubeClient,
+  type KubeObject,
+  type ResourceType,
+} from '@holdfast/kube';
+import { Informer, type InformerOptions } from '@holdfast/kube/controllers';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject, Pod } from './observe/kinds.ts';

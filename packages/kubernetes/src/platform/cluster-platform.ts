@@ -4,20 +4,29 @@
  * resumes later cannot overwrite newer changes.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { App, Service } from '../../../spec/src/model.ts';
-import { NOT_RESTORED_YET } from '../../../backup/src/messages.ts';
-import { makeGroupCertificate } from '../../../mariadb/src/group-certificate.ts';
-import { requireSameName } from '../../../mariadb/src/same-name.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
-import { HISTORY_KEY } from '../../../router/src/router/published-structure.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
-import { instanceCount } from '../../../engine/src/scaling/instance-count.ts';
-import type { Observation } from '../../../engine/src/platform/observation.ts';
-import { StepRefused, type VersionProbes } from '../../../engine/src/platform/platform.ts';
-import type { ClusterStep } from '../../../engine/src/platform/step.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isNamespaceTerminating, isNotFound, KubeApiError } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import {
+  servingOf,
+  StepRefused,
+  type ClusterStep,
+  type Observation,
+  type Serving,
+  type VersionProbes,
+} from '@holdfast/engine/platform';
+import { instanceCount, type Canaries, type LoadSampler } from '@holdfast/engine/watchers';
+import {
+  isNamespaceTerminating,
+  isNotFound,
+  KubeApiError,
+  RESOURCE_TYPES,
+  type KubeClient,
+} from '@holdfast/kube';
+import { makeGroupCertificate } from '@holdfast/mariadb';
+import { requireSameName } from '@holdfast/mariadb/options';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import { HISTORY_KEY } from '@holdfast/router/plan';
+import type { OwnerTable, TableChange } from '@holdfast/router/tables';
+import { requireSharedStore, requireSiteKey, type App, type Service } from '@holdfast/spec';
 import { emptyStartHold } from './backup/empty-start.ts';
 import type { AppSessions } from './handoff/app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -47,12 +56,7 @@ import { refusedPods } from './refused-pods.ts';
 import { type ConnectRouters, tokenSecret } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
-import type { LoadSampler } from '../../../engine/src/scaling/load-sampler.ts';
-import type { Canaries } from '../../../engine/src/scaling/canary/canary.ts';
-import { requireSharedStore, requireSiteKey } from '../../../spec/src/site-checks.ts';
 import { observeBackup } from './observe/observe-backup.ts';
-import { servingOf, type Serving } from '../../../engine/src/release/serving.ts';
-import { AWAITS_INITIAL_DATA } from '../../../mariadb/src/migration-hold.ts';
 import { lacksInitialDataHold, UNTIL_HOLD_IS_STORED } from './database/initial-data-hold.ts';
 import { occupantsOf } from './objects/recreate.ts';
 

@@ -2,7 +2,7 @@
  * A snapshot of the cluster's objects. A reconciliation decides and writes from the same snapshot. If it took a write's
  * precondition from a later one, the write would succeed although the state that it was decided on had changed.
  */
-import { keyOf, type KubeObject, type ObjectRef, type RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { keyOf, type KubeObject, type ObjectRef, type RESOURCE_TYPES } from '@holdfast/kube';
 import { APP_LABEL } from './objects/names.ts';
 
 /** The kinds of object that an application consists of. Those that the controller may delete come first. */

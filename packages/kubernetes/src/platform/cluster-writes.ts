@@ -2,17 +2,16 @@
  * The writes to the cluster for one application. Each has the UID and resource version from the reconciliation's
  * snapshot as its precondition.
  */
-import { valueAt } from '../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from '../../../kube/src/kube-object.ts';
-import { isReplicated } from '../../../router/src/handoff/replicated-table.ts';
+import { valueAt } from '@holdfast/base';
 import {
   isJobStep,
   type ClusterJobStep,
   type ClusterStep,
   type PublishTableStep,
   type SessionStep,
-} from '../../../engine/src/platform/step.ts';
+} from '@holdfast/engine/platform';
+import { RESOURCE_TYPES, typeOf, versionOf, type KubeClient, type KubeObject } from '@holdfast/kube';
+import { isReplicated } from '@holdfast/router/handoff';
 import { ALL_OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database/database-writes.ts';
 import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';

@@ -1,10 +1,8 @@
 /** Stores a ledger's checkpoints in its ConfigMap, with one key for each log. */
-import type { CheckpointChange, CheckpointStore } from '../../../ledger/src/checkpoint-store.ts';
-import { MAX_LOGS_ON_KUBERNETES } from '../../../ledger/src/limits.ts';
-import { inClusterConnection, type Environment } from '../../../kube/src/config/connection.ts';
-import { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isConflict } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { isConflict, KubeClient, RESOURCE_TYPES } from '@holdfast/kube';
+import { inClusterConnection, type Environment } from '@holdfast/kube/config';
+import type { CheckpointChange, CheckpointStore } from '@holdfast/ledger/checkpoints';
+import { MAX_LOGS_ON_KUBERNETES } from '@holdfast/ledger/client';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { ConfigMap } from './observe/kinds.ts';
 

@@ -1,7 +1,7 @@
 /** Reads the state that one of Holdfast's pods serves as JSON. It avoids `fetch`, whose code takes 15 MB of memory. */
 import { Agent, type OutgoingHttpHeaders } from 'node:http';
 import type * as z from 'zod';
-import { sendMessage } from '../../../sessions/src/protocol/send-message.ts';
+import { sendMessage } from '@holdfast/sessions/protocol';
 
 /** An idle connection is closed before the 5 s after which the pods close it. */
 const agent = new Agent({ keepAlive: true, timeout: 4_000 });

@@ -1,7 +1,5 @@
 /** Asks why a Job has no pod. */
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { unlessForbidden } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { RESOURCE_TYPES, unlessForbidden, type KubeClient } from '@holdfast/kube';
 import type { Job, Pod } from './observe/kinds.ts';
 import { FAILED_CREATE, withRefusal, type RefusalEvent } from './observe/pod-refusal.ts';
 

@@ -3,12 +3,11 @@
  * nearly the same objects. Each result is keyed by all its inputs, so the cache never affects a decision.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { App } from '../../../spec/src/model.ts';
-import { appFromData } from '../../../spec/src/parse.ts';
-import type { KubeObject } from '../../../kube/src/kube-object.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
-import { decodeStoredText } from '../../../router/src/router/published-structure.ts';
-import { parseHistoryText, type TableChange } from '../../../router/src/table-history.ts';
+import type { KubeObject } from '@holdfast/kube';
+import { decodeStoredText } from '@holdfast/router/plan';
+import { parseHistoryText, type OwnerTable, type TableChange } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import {
   foundationLayer,
   revisionHashes,

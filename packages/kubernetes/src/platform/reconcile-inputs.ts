@@ -1,13 +1,12 @@
 /** Assembles the platform and the state store for one reconciliation of one App. */
-import { defined } from '../../../base/src/defined.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { defined, UserError } from '@holdfast/base';
+import type { Upkeep } from '@holdfast/engine/platform';
+import type { LoadSampler } from '@holdfast/engine/watchers';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { tlsSecrets, type App } from '@holdfast/spec';
 import { claimOwnerSteps } from './volumes/volume-claims.ts';
 import { agentSteps } from './volumes/plan-agents.ts';
 import { applyUpkeep, type ClusterUpkeepStep } from './upkeep.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { tlsSecrets } from '../../../spec/src/tls-secrets.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
 import { backupNoteSteps } from './backup/backup-notes.ts';
 import { ClusterPlatform, asStep } from './cluster-platform.ts';
 import type { ClusterSessions } from './handoff/cluster-sessions.ts';
@@ -26,7 +25,6 @@ import { clusterWarnings } from './nodes/cluster-warnings.ts';
 import { NO_VERDICTS, type NodeVerdicts } from './nodes/node-verdicts.ts';
 import type { NodeWatch } from './nodes/node-watch.ts';
 import { ownerOf } from './objects/manifest.ts';
-import type { LoadSampler } from '../../../engine/src/scaling/load-sampler.ts';
 import { databaseServers, namesOf, ANNOTATIONS } from './objects/names.ts';
 import { issuedSecret } from './objects/router-ingress.ts';
 import { userObjectsOf, type UserObjectRef } from './objects/user-objects.ts';
@@ -37,7 +35,6 @@ import type { ReconcileCache } from './reconcile-cache.ts';
 import { jobReplacements, podRetries, refusedWorkloads } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
-import type { Upkeep } from '../../../engine/src/platform/step.ts';
 import { initialDataSteps } from './database/initial-data-hold.ts';
 
 export interface ReconcileInputs {

@@ -1,7 +1,7 @@
 /** Reports the pods that Kubernetes refuses or cannot start, and has them tried again. Pure. */
-import { isJobId } from '../../../spec/src/jobs/job-id.ts';
-import { versionOf } from '../../../kube/src/kube-object.ts';
-import type { RefusedPod } from '../../../engine/src/platform/observation.ts';
+import type { RefusedPod } from '@holdfast/engine/platform';
+import { versionOf } from '@holdfast/kube';
+import { isJobId } from '@holdfast/spec/jobs';
 import type { AppRef, ClusterView } from './cluster-view.ts';
 import { PREFLIGHT_COMPONENT } from './objects/database-preflight.ts';
 import type { Manifest } from './objects/manifest.ts';

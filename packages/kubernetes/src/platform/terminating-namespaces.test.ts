@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KubeApiError } from '../../../kube/src/kube-error.ts';
+import { KubeApiError } from '@holdfast/kube';
 import { TerminatingNamespaces } from './terminating-namespaces.ts';
 
 const APP = { key: 'team/shop', uid: 'uid-1' };

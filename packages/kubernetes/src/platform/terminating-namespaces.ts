@@ -2,9 +2,7 @@
  * Pauses reconciliation in a terminating namespace. Its objects are deleted one by one and cannot be recreated, so
  * without the pause every deletion would trigger a futile attempt.
  */
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { isNamespaceTerminating } from '../../../kube/src/kube-error.ts';
-import type { KubeObject } from '../../../kube/src/kube-object.ts';
+import { isNamespaceTerminating, type KubeClient, type KubeObject } from '@holdfast/kube';
 import type { ClusterView } from './cluster-view.ts';
 import { namesOf } from './objects/names.ts';
 import type { Pod } from './observe/kinds.ts';

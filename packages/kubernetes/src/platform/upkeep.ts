@@ -1,8 +1,12 @@
 /** The steps that come before the phases of a plan, and the writes that carry them out. */
-import type { KubeClient, RemoveOptions } from '../../../kube/src/kube-client.ts';
-import { KubeApiError } from '../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, type ObjectRef } from '../../../kube/src/kube-object.ts';
-import type { UpkeepStep } from '../../../engine/src/platform/step.ts';
+import type { UpkeepStep } from '@holdfast/engine/platform';
+import {
+  KubeApiError,
+  RESOURCE_TYPES,
+  type KubeClient,
+  type ObjectRef,
+  type RemoveOptions,
+} from '@holdfast/kube';
 import type { Manifest } from './objects/manifest.ts';
 import { RESPONSES_KEY, type VolumeResponses } from './volumes/agent-protocol.ts';
 

@@ -4,14 +4,12 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { conditionsOf } from '../../../engine/src/controller/conditions.ts';
-import type { ReconcileResult } from '../../../engine/src/controller/reconcile.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { conditionsOf, type ReconcileResult } from '@holdfast/engine';
+import type { Status } from '@holdfast/engine/status';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import type { AppObject } from '../../src/platform/observe/kinds.ts';
 import { reportStatus } from '../../src/platform/status/report-status.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
 import { cachedProgram } from '../../../../test/cluster/programs.ts';
 
 const { apiVersion, kind } = RESOURCE_TYPES.App;

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import { repository } from '../../../../test/cluster/run-script.ts';
 
 const read = (path: string): Promise<string> => readFile(join(repository, path), 'utf8');

@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { AppFolder } from '../../../machine/test/app-folder.ts';
+import { valueAt } from '@holdfast/base';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { ciValues } from './ci-values.ts';
 import { helm, HELMS, objectsIn, type HelmVersion, type KubernetesObject } from './helm.ts';
 

@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAllDocuments } from 'yaml';
-import { isMap, valueAt } from '../../../base/src/raw-value.ts';
+import { isMap, valueAt } from '@holdfast/base';
 import { cacheFolder } from '../../../../test/cluster/run-script.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const ALL = ['helm3', 'helm4'] as const;
 /** The Helm versions that the tests use. */

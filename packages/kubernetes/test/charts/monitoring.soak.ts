@@ -1,7 +1,7 @@
 /** Checks the monitoring objects of the controller's chart, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import { alerts } from '../prometheus.ts';
 import { HELMS, refusal, template } from './helm.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import { version } from '../../../base/src/own-build.ts';
+import { version } from '@holdfast/base/processes';
 import { repository } from '../../../../test/cluster/run-script.ts';
 import { cachedProgram } from '../../../../test/cluster/programs.ts';
 import { helm, program } from './helm.ts';

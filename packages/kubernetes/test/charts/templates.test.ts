@@ -1,8 +1,8 @@
 /** Checks what the charts render with both Helm versions, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../spec/src/parse.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { ciValues } from './ci-values.ts';
 import { helm, HELMS, podIn, template, type KubernetesObject } from './helm.ts';
 

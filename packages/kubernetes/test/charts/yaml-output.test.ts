@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { parse, stringify } from 'yaml';
-import { toYaml } from '../../../base/src/yaml-output.ts';
+import { toYaml } from '@holdfast/base/yaml';
 import { helm } from './helm.ts';
 
 const WORDS = ['yes', 'No', 'on', 'OFF', 'y', '~', '.0', '.inf', '1_000', '0X1F', '1:30', '2027-01-03', '='];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writeEvent } from '../../src/platform/status/events.ts';
 import type { AppObject } from '../../src/platform/observe/kinds.ts';
-import { fakeApi, json } from '../../../kube/test/fake-api.ts';
+import { fakeApi, json } from '@holdfast/kube/testing/fake-api';
 
 /** The API server's limit, in bytes. */
 const LONGEST_NOTE = 1_024;

@@ -5,14 +5,12 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
-import { parseApp } from '../../../spec/src/parse.ts';
+import { equallyWeighted, type Explanation } from '@holdfast/router/tables';
+import { ownerOf, steadyTable } from '@holdfast/router/testing';
+import { parseApp } from '@holdfast/spec/parse';
 import { ownersData } from '../../src/platform/objects/owner-table-data.ts';
 import { explainUser } from '../../src/client/explain-user.ts';
-import type { Explanation } from '../../../router/src/explain.ts';
-import { ownerOf } from '../../../router/src/owner-table.ts';
-import { equallyWeighted } from '../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../router/src/tables/steady.ts';
-import { fakeApi, json, refuse, type Asked } from '../../../kube/test/fake-api.ts';
+import { fakeApi, json, refuse, type Asked } from '@holdfast/kube/testing/fake-api';
 
 const APP = parseApp(
   'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u } } }\nroutes: { /: login }\n',

@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import { routerState, TOKEN_HEADER, type RouterState } from '@holdfast/router/plan';
+import { HaproxyRouter } from '@holdfast/router/runtime';
 import { runRouter } from '../../src/daemon/router/run-router.ts';
-import { HaproxyRouter } from '../../../router/src/router/runtime/haproxy-router.ts';
-import { routerState, TOKEN_HEADER, type RouterState } from '../../../router/src/router/router-state.ts';
-import { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
 import { APP, type FakeApi } from './fake-api.ts';
 
 export const TOKEN = 'internal';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
-import { eventually } from '../../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import type { ClusterRouter } from './cluster-router.ts';
 import { FarInstance } from './far-instance.ts';
 import { request } from './request.ts';

@@ -6,15 +6,15 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
+import { TOKEN_HEADER } from '@holdfast/router/plan';
 import { serveDrain } from '../../src/daemon/drain/drain-server.ts';
-import { TOKEN_HEADER } from '../../../router/src/router/router-state.ts';
-import { eventually, HOST } from '../../../router/test/haproxy.ts';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';
 import { loopback } from './loopback.ts';
 import { KeepAliveLoad, request } from './request.ts';
 import { ServiceAddress } from './service-address.ts';
 import { Shop } from './shop.ts';
-import { soak } from '../../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 
 let shop = new Shop();
 let resources = new AsyncDisposableStack();

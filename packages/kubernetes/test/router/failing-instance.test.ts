@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { routerReports } from '../../src/client/router-reports.ts';
 import type { Pod } from '../../src/platform/observe/kinds.ts';
-import { eventually } from '../../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import { KeepAliveLoad } from './request.ts';
 import { Shop } from './shop.ts';
 

@@ -1,9 +1,9 @@
 /** Watches on a fake Kubernetes API, which is a map that the tests fill. */
-import type { KubeObject } from '../../../kube/src/kube-object.ts';
-import type { EndpointSlice } from '../../../kube/src/endpoint-slice.ts';
+import type { EndpointSlice, KubeObject } from '@holdfast/kube';
+import type { PublishedStructure } from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { encodeTable } from '@holdfast/router/testing';
 import type { WatchSelector, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';
-import { encodeTable, type OwnerTable } from '../../../router/src/owner-table.ts';
-import type { PublishedStructure } from '../../../router/src/router/published-structure.ts';
 
 export const APP = 'shop';
 

@@ -1,7 +1,7 @@
 /** Requests to a router, at its own address or the Service's. */
 import { Agent, request as httpRequest, type OutgoingHttpHeaders } from 'node:http';
-import { think } from '../../../testing/src/think.ts';
-import { LoadLoop } from '../../../testing/src/load-loop.ts';
+import { think } from '@holdfast/testing/think';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 export interface Answer {
   readonly status: number;

@@ -1,7 +1,7 @@
 /** A Service's address, which forwards each connection to one of its routers as kube-proxy would. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { HOST } from '../../../router/test/haproxy.ts';
+import { HOST } from '@holdfast/router/testing/haproxy';
 
 export class ServiceAddress {
   /** The routers that new connections go to, round-robin. */

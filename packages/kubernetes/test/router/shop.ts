@@ -1,9 +1,8 @@
 /** A test application with the stateful service `login` and the stateless service `web`, for up to two routers. */
-import { TestInstance } from '../../../router/test/haproxy.ts';
-import type { PublishedStructure } from '../../../router/src/router/published-structure.ts';
-import { equallyWeighted } from '../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../router/src/tables/steady.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
+import type { PublishedStructure } from '@holdfast/router/plan';
+import { equallyWeighted, type OwnerTable } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { TestInstance } from '@holdfast/router/testing/haproxy';
 import { ClusterRouter, type RouterAt } from './cluster-router.ts';
 import { FakeApi, ownersMap, slice, structureMap, type Pod } from './fake-api.ts';
 import { loopback } from './loopback.ts';

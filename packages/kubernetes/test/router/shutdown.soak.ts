@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually } from '../../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import type { ClusterRouter } from './cluster-router.ts';
 import { slice } from './fake-api.ts';
 import { loopback } from './loopback.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
-import { ownerOf } from '../../../router/src/owner-table.ts';
-import { eventually, type TestInstance } from '../../../router/test/haproxy.ts';
+import { ownerOf } from '@holdfast/router/testing';
+import { eventually, type TestInstance } from '@holdfast/router/testing/haproxy';
 import { loopback } from './loopback.ts';
 import { request, type Answer } from './request.ts';
 import type { ClusterRouter } from './cluster-router.ts';

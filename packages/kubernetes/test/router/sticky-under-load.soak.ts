@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
-import { eventually } from '../../../router/test/haproxy.ts';
+import { eventually } from '@holdfast/router/testing/haproxy';
 import type { ClusterRouter } from './cluster-router.ts';
 import { KeepAliveLoad, request } from './request.ts';
 import { Shop } from './shop.ts';

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { makeCertificate, shownCertificate } from '../../../testing/src/certificates.ts';
-import { eventually, HOST } from '../../../router/test/haproxy.ts';
-import { Http2Client, Http2Load } from '../../../testing/src/http2-load.ts';
+import { makeCertificate, shownCertificate } from '@holdfast/testing/certificates';
+import { eventually, HOST } from '@holdfast/router/testing/haproxy';
+import { Http2Client, Http2Load } from '@holdfast/testing/http2-load';
 import type { ClusterRouter } from './cluster-router.ts';
 import { tlsSecret } from './fake-api.ts';
 import { ServiceAddress } from './service-address.ts';
 import { Shop } from './shop.ts';
-import { soak } from '../../../testing/src/soak.ts';
+import { soak } from '@holdfast/testing/soak';
 
 const SECRET = 'shop-tls';
 const HTTPS = 8443;

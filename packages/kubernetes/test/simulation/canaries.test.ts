@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { valueAt } from '../../../base/src/raw-value.ts';
-import { decodeStructure } from '../../../router/src/router/published-structure.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { valueAt } from '@holdfast/base';
+import { decodeStructure } from '@holdfast/router/plan';
+import { inSoak } from '@holdfast/testing/soak';
 import { disturb, disturbance } from './disturbance.ts';
 import { APP, Simulation, specOf } from './simulation.ts';
 import { digest } from '../../src/platform/objects/manifest.ts';

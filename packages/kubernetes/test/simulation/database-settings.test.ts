@@ -1,8 +1,8 @@
 /** `database.settings` and `database.image` on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
 import { Simulation, specOf } from './simulation.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
 
 const spec = (keys: object): object => ({
   ...specOf({ number: 1, kind: 'good', files: 1, more: false }),

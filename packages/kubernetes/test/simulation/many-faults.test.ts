@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import type { SimulationOptions } from './simulation.ts';
 import { COMPUTES_ANEW, told, type Stories, type Told } from './stories.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 1_500);
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);

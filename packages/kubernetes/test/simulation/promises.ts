@@ -5,12 +5,7 @@
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
-import {
-  isConditionTrue,
-  type ConfigMap,
-  type Job,
-  type Secret,
-} from '../../src/platform/observe/kinds.ts';
+import { isConditionTrue, type ConfigMap, type Job, type Secret } from '../../src/platform/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import type { SimulatedKubernetes } from './simulated-kubernetes.ts';
 

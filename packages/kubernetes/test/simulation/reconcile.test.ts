@@ -16,7 +16,7 @@ import {
   type SimulatedDeployment,
   type SimulationOptions,
 } from './simulation.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 /** Stories that each property is tried with. */
 const STORIES = inSoak(150, 3);

@@ -1,7 +1,8 @@
 /** Renders an application's objects as on a first deployment, with a context that a test may change. */
 import { createHash } from 'node:crypto';
-import { appFromData } from '../../../spec/src/parse.ts';
-import type { App } from '../../../spec/src/model.ts';
+import { instanceCount } from '@holdfast/engine/watchers';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import {
   foundationLayer,
   migrationSource,
@@ -14,7 +15,6 @@ import type { Manifest, DesiredObject } from '../../src/platform/objects/manifes
 import { migrationJob, migrationSetOf } from '../../src/platform/objects/migration-job.ts';
 import type { ClusterResolvedApp } from '../../src/platform/objects/resolved-app.ts';
 import { routingStructure } from '../../src/platform/objects/routing-structure.ts';
-import { instanceCount } from '../../../engine/src/scaling/instance-count.ts';
 
 export const NAMESPACE = 'team';
 export const APP_UID = 'uid-of-the-app';

@@ -4,11 +4,10 @@
  * their own pace.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { KubeApiError } from '../../../kube/src/kube-error.ts';
-import type { ObjectMeta, ObjectRef } from '../../../kube/src/kube-object.ts';
+import { KubeApiError, type ObjectMeta, type ObjectRef } from '@holdfast/kube';
 import type { Manifest } from '../../src/platform/objects/manifest.ts';
 import { applied } from './server-side-apply.ts';
-import { EPOCH } from '../../../testing/src/virtual-time.ts';
+import { EPOCH } from '@holdfast/testing/virtual-time';
 
 export interface Change {
   readonly kind: string;

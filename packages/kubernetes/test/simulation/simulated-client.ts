@@ -1,6 +1,5 @@
 /** The methods of the API client that a controller uses, backed by a simulated API server. */
-import type { ObjectMeta, ObjectRef, ResourceType } from '../../../kube/src/kube-object.ts';
-import type { Selector } from '../../../kube/src/list.ts';
+import type { ObjectMeta, ObjectRef, ResourceType, Selector } from '@holdfast/kube';
 import type { Manifest } from '../../src/platform/objects/manifest.ts';
 import type { Precondition, SimulatedApi } from './simulated-api.ts';
 

@@ -3,14 +3,12 @@
  * of object at its own pace. It can be killed after any write, or frozen before one, after which it continues with its
  * stale decision. It always believes that it is the leader, because a lease is not a fence.
  */
-import { LoadScaling } from '../../../engine/src/controller/load-scaling.ts';
+import type { ReconcilePlatform } from '@holdfast/engine/testing';
+import { CanaryWatch, LoadSampler, LoadScaling } from '@holdfast/engine/watchers';
+import { KubeApiError, KubeUnreachable, type KubeClient } from '@holdfast/kube';
 import { PerApp } from '../../src/platform/per-app.ts';
 import type { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
-import { LoadSampler } from '../../../engine/src/scaling/load-sampler.ts';
 import { reconcileApp, type ReconcileContext } from '../../src/daemon/operator/reconcile-app.ts';
-import type { ReconcilePlatform } from '../../../engine/src/controller/reconcile.ts';
-import { KubeApiError, KubeUnreachable } from '../../../kube/src/kube-error.ts';
-import type { KubeClient } from '../../../kube/src/kube-client.ts';
 import { reconcileInputs } from '../../src/platform/reconcile-inputs.ts';
 import type { ClusterPlatform } from '../../src/platform/cluster-platform.ts';
 import { ClusterSessions } from '../../src/platform/handoff/cluster-sessions.ts';
@@ -23,7 +21,6 @@ import type { AppObject } from '../../src/platform/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
-import { CanaryWatch } from '../../../engine/src/controller/canary/watch.ts';
 
 export const KINDS: readonly ResourceKind[] = [
   'App',

@@ -1,13 +1,12 @@
 /** The routers of a simulated cluster. On each tick they pick up what was published and ready before it. */
+import type { VersionProbes } from '@holdfast/engine/platform';
+import { decodeStructure, type RouterState } from '@holdfast/router/plan';
 import type { ConnectRouters } from '../../src/platform/routers/router-states.ts';
 import { SERVICE_LABEL } from '../../src/platform/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/observe/kinds.ts';
 import type { Manifest } from '../../src/platform/objects/manifest.ts';
 import type { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
-import { decodeStructure } from '../../../router/src/router/published-structure.ts';
-import type { RouterState } from '../../../router/src/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
-import type { VersionProbes } from '../../../engine/src/platform/platform.ts';
 
 export class SimulatedRouters {
   readonly #api: SimulatedApi;

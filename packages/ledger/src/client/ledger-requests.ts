@@ -1,5 +1,5 @@
 /** Sends requests to the ledger with retries. Every request is idempotent. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import type { Reply, Send } from './send.ts';
 

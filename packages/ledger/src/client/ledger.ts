@@ -1,5 +1,5 @@
 /** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/guides/ledger.md. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { Divergence } from '../divergence.ts';
 import type { Entry, Receipt } from '../entry.ts';
 import type { NewEntry } from '../new-entry.ts';

@@ -4,7 +4,7 @@
  */
 import { request as secureRequest } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
-import { sendRequest } from '../../../base/src/http-request.ts';
+import { sendRequest } from '@holdfast/base/network';
 
 /** The subset of `Response` that the client uses. */
 export interface Reply {

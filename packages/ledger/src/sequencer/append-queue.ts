@@ -1,7 +1,7 @@
 /**
  * The in-memory queue of entries that clients have submitted. It is bounded, and clients must retry when it is full.
  */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import type { Receipt } from '../entry.ts';
 import { MAX_BATCH_CHARACTERS, MAX_QUEUED, MAX_QUEUED_CHARACTERS } from '../limits.ts';
 

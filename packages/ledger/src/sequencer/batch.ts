@@ -7,8 +7,8 @@
  * submitted. A locking read would not be a snapshot, and could skip entries.
  */
 import { randomBytes } from 'node:crypto';
-import { OperationError } from '../../../base/src/errors.ts';
-import { entryTable, headTable, itemTable, sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
+import { OperationError } from '@holdfast/base';
+import { entryTable, headTable, itemTable, sequencerTable } from '@holdfast/mariadb/tables';
 import { payloadHash, SALT_BYTES, timeText, type Receipt } from '../entry.ts';
 import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
 import type { AppendOutcome, PendingAppend, Submission } from './append-queue.ts';

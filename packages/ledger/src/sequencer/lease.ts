@@ -2,7 +2,7 @@
  * Leader election among sequencers, by the database's clock. The lease only avoids contention. The fence is the epoch,
  * which increases with each holder, and which each batch checks under a lock.
  */
-import { sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
+import { sequencerTable } from '@holdfast/mariadb/tables';
 import { text, type LedgerSession, type Statements } from './ledger-session.ts';
 
 export interface SequencerLease {

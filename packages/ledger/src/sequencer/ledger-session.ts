@@ -1,8 +1,8 @@
 /** A sequencer's connection. It writes through only one. */
 import type { Socket } from 'node:net';
 import { createConnection, type Connection, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { connectionOptions } from '@holdfast/mariadb';
 import { isWithoutGalera, SYNCED_READS } from '../galera-reads.ts';
 
 /** After this many ms the connection counts as lost, and the statement's outcome is unknown. */

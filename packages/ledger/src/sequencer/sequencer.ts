@@ -2,14 +2,13 @@
  * Numbers entries while it holds the lease, and otherwise stands by. Entries that arrive during one commit form the
  * next batch. After any failure it starts again from the state in the database.
  */
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { syncTablePrivileges } from '../../../mariadb/src/sync-table-privileges.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { syncTablePrivileges } from '@holdfast/mariadb';
+import { FIND_SUBMISSION } from '@holdfast/mariadb/tables';
 import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
-import { FIND_SUBMISSION } from '../../../mariadb/src/ledger-tables.ts';
 import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
 import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';

@@ -2,9 +2,9 @@
  * Tells an idle sequencer that an application has inserted a row. MariaDB has no notifications, so the server polls
  * inside one statement, which costs a tenth of what a round trip for each poll would. That needs its own connection.
  */
-import { sleep } from '../../../base/src/sleep.ts';
-import { AWAIT_SUBMISSION, SUBMISSION_POLL_MS } from '../../../mariadb/src/ledger-tables.ts';
-import { timedQuery } from '../../../mariadb/src/timed-query.ts';
+import { sleep } from '@holdfast/base';
+import { timedQuery } from '@holdfast/mariadb';
+import { AWAIT_SUBMISSION, SUBMISSION_POLL_MS } from '@holdfast/mariadb/tables';
 import { LedgerSession } from './ledger-session.ts';
 
 /** After a failure, such as a refused connection, the sequencer polls for this many ms. */

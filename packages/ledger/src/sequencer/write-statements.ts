@@ -1,6 +1,6 @@
 /** The SQL statements with which a batch writes. */
+import { entryTable, headTable, itemTable, nodeTable } from '@holdfast/mariadb/tables';
 import { encodeFrontier } from '../merkle/growing-tree.ts';
-import { entryTable, headTable, itemTable, nodeTable } from '../../../mariadb/src/ledger-tables.ts';
 import { bytes, text, type Statements } from './ledger-session.ts';
 import { NEW_HEAD, type HeadChange, type Numbered } from './number-entries.ts';
 

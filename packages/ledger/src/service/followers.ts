@@ -2,7 +2,7 @@
  * Shares database reads among all followers. A follower at the end of its log costs no query, and followers at the same
  * entry share one. Only a few queries run at once, so followers never exhaust the connections.
  */
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
 import type { Entry } from '../entry.ts';
 import type { LogReader } from '../log-reader.ts';
 

@@ -1,6 +1,6 @@
 /** The metrics of one ledger process. Logs are not labels, because their names may identify users. */
 import type { Histogram, Registry } from 'prom-client';
-import { defineMetrics, exposition } from '../../../base/src/metrics/exposition.ts';
+import { defineMetrics, exposition } from '@holdfast/base/metrics';
 import type { HeadChange } from '../sequencer/number-entries.ts';
 import type { SequencerState } from '../sequencer/sequencer.ts';
 

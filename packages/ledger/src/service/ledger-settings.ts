@@ -1,7 +1,7 @@
 /** The settings of a ledger process, from its environment. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../../base/src/errors.ts';
-import { inUrl } from '../../../base/src/host-and-port.ts';
+import { UserError } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
 
 export interface LedgerSettings {
   readonly databaseUrl: string;

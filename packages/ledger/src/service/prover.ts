@@ -1,5 +1,5 @@
 /** Makes checkpoints and proofs for clients. Each proof is checked before it is sent, so a changed database is noticed here. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { parseCheckpoint } from '../checkpoint.ts';
 import type { ConsistencyProof, InclusionProof } from '../client/proofs.ts';
 import { LogChanged } from '../divergence.ts';

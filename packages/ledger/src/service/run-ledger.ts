@@ -2,9 +2,7 @@
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
-import type { Log, LogLevel } from '../../../base/src/log.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { messageOf, sleep, untilTick, type Log, type LogLevel } from '@holdfast/base';
 import { signingKey } from '../checkpoint.ts';
 import type { CheckpointStore } from '../checkpoint-store.ts';
 import { eraseToken } from '../erase-token.ts';

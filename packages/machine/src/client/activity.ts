@@ -1,19 +1,19 @@
 /** Reaches what the database does on this machine: the servers through their sockets, and the statistics in the SQL proxy. */
 import { join } from 'node:path';
-import type { App } from '../../../spec/src/model.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import { schemaChangedAt, serverActivity } from '../../../mariadb/src/activity/server-activity.ts';
-import { parseAccounts, readAccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
-import { FileLeaseStore } from '../../../mariadb-ha/src/cluster/file-lease-store.ts';
-import { serverPaths } from '../../../mariadb-ha/src/server/server-config.ts';
+import { OperationError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { managedDatabase, requireStatistics, type ActivityAccess } from '@holdfast/client/database';
+import type { Account } from '@holdfast/mariadb';
+import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/agent';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { serverPaths } from '@holdfast/mariadb-ha/server';
+import { schemaChangedAt, serverActivity } from '@holdfast/mariadb/activity';
+import type { App } from '@holdfast/spec';
 import { memberFolder } from '../platform/database/member-processes.ts';
 import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { DATABASE, isDatabaseServer, SQL_PROXY } from '../platform/processes/process-record.ts';
 import { leaseFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { managedDatabase, requireStatistics, type ActivityAccess } from '../../../client/src/database/activity.ts';
 import { findAppFolder, notRunning } from './app-folder.ts';
 
 export async function machineActivity(target: Target): Promise<ActivityAccess> {
@@ -21,7 +21,7 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
   const proxy = sqlProxyControl(state, target.interrupted);
   // Loading the parser takes longer than the rest of `top` and `kill`.
   const file = async (): Promise<App> =>
-    (await (await import('../../../spec/src/load.ts')).loadApp(target.app, target.cwd)).app;
+    (await (await import('@holdfast/spec/parse')).loadApp(target.app, target.cwd)).app;
   const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
     const records = (await ownRunningProcesses(state)).map(({ record }) => record);
     if (records.some(({ id }) => isDatabaseServer(id))) return records;

@@ -1,9 +1,9 @@
 /** Finds the folder of an application on this machine, and explains why its controller does not respond. */
 import { dirname, resolve } from 'node:path';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { locateApp } from '@holdfast/spec';
 import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 
 export interface AppFolder {
   readonly folder: string;
@@ -33,8 +33,7 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
 
 /** Explains why no controller responds and what to do. Its processes may still be running. */
 export async function notRunning({ state }: Pick<AppFolder, 'state'>): Promise<UserError> {
-  const { ownRunningProcesses: survivors } =
-    await import('../platform/processes/own-processes.ts');
+  const { ownRunningProcesses: survivors } = await import('../platform/processes/own-processes.ts');
   const { refuseOrphans } = await import('../platform/processes/orphans.ts');
   await refuseOrphans(state);
   const left = await survivors(state);

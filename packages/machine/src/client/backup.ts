@@ -1,19 +1,15 @@
 /** Reaches the backups of an application on this machine. The operations run in this process, also while it is stopped. */
-import { loadApp } from '../../../spec/src/load.ts';
-import { runOperation } from '../../../backup/src/operations.ts';
-import type { BackupSettings } from '../../../backup/src/settings.ts';
-import type { Environment } from '../../../base/src/environment.ts';
+import { runOperation } from '@holdfast/backup';
+import type { BackupSettings } from '@holdfast/backup/status';
+import type { Environment } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '@holdfast/client/backup';
+import { loadApp } from '@holdfast/spec/parse';
 import { noteKeyExported } from '../platform/backup/key-files.ts';
 import { machineInstallation } from '../platform/backup/machine-installation.ts';
-import {
-  isOriginalsArchive,
-  machineSettings,
-  storeVariables,
-} from '../platform/backup/resolve-backup.ts';
+import { isOriginalsArchive, machineSettings, storeVariables } from '../platform/backup/resolve-backup.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '../../../client/src/backup/backup-access.ts';
 import type { AppFolder } from './app-folder.ts';
 
 export async function machineBackup(location: AppFolder, target: Target): Promise<InstalledBackup> {

@@ -1,13 +1,10 @@
 /** The client for the controller's API on its Unix socket. */
 import { json } from 'node:stream/consumers';
-import { client, type Transport } from '../../../base/src/calls/client.ts';
-import { overHttp } from '../../../base/src/calls/http.ts';
-import { OtherRelease } from '../../../base/src/calls/messages.ts';
-import { only } from '../../../base/src/calls/serve.ts';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
-import type { Build } from '../../../base/src/own-build.ts';
-import { sendRequest } from '../../../base/src/http-request.ts';
-import type { AppStatus, MachineControl } from '../../../engine/src/controller/control.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
+import { client, only, OtherRelease, overHttp, type Transport } from '@holdfast/base/calls';
+import { sendRequest } from '@holdfast/base/network';
+import type { Build } from '@holdfast/base/processes';
+import type { AppStatus, MachineControl } from '@holdfast/engine/status';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {

@@ -1,7 +1,7 @@
 /** Relays connections to the database on this machine, whose own address already follows a failover. */
 import { connect } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import type { Relay } from '../../../client/src/local-port.ts';
+import type { Relay } from '@holdfast/client';
 
 /** @param url is asked for each connection, because a change of the topology changes the port */
 export function machineRelay(url: () => Promise<string>): Relay {

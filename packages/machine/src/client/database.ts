@@ -1,13 +1,13 @@
 /** Reaches the database of an application on this machine, through the records in its state folder. */
 import { join } from 'node:path';
-import { loadApp } from '../../../spec/src/load.ts';
-import type { App, Database } from '../../../spec/src/model.ts';
-import { isMultiPrimary } from '../../../spec/src/multi-primary.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { readIfThere, writeJson } from '../../../base/src/files.ts';
-import { migratorUser } from '../../../mariadb/src/accounts.ts';
-import { FileLeaseStore } from '../../../mariadb-ha/src/cluster/file-lease-store.ts';
-import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { UserError } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import type { DatabaseClient, Target, UrlRequest } from '@holdfast/client';
+import { directAccess, userOfLogin, type SqlAccess } from '@holdfast/client/database';
+import { connectionUrl, migratorUser } from '@holdfast/mariadb';
+import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
+import { isMultiPrimary, type App, type Database } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { externalUrl, replicaUrlsOf } from '../platform/database/external-database.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
@@ -17,10 +17,6 @@ import {
   type ProcessRecord,
 } from '../platform/processes/process-record.ts';
 import { leaseFolder, type StateFolder } from '../platform/state/state-folder.ts';
-import type { DatabaseClient, Target, UrlRequest } from '../../../client/src/app-client.ts';
-import { directAccess } from '../../../client/src/database/direct-access.ts';
-import { userOfLogin } from '../../../client/src/database/login.ts';
-import type { SqlAccess } from '../../../client/src/database/sql-access.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 import { endInitialDataHold } from '../platform/database/initial-data-hold.ts';
 
@@ -40,9 +36,7 @@ export function machineDatabase(
     async migrationFiles() {
       const { app, folder } = await loadApp(target.app, target.cwd);
       if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
-      return (await import('../../../migrator/src/files/source.ts')).readMigrations(
-        join(folder, app.migrations.path),
-      );
+      return (await import('@holdfast/migrator/files')).readMigrations(join(folder, app.migrations.path));
     },
     rerunMigrations,
     holdMigrationCommand: () => endInitialDataHold(state),

@@ -1,28 +1,20 @@
 /** The `doctor` checks for this machine: Node, the required programs, and the application in this folder. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { dotenvClashes } from '../../../spec/src/dotenv-clashes.ts';
-import { loadApp } from '../../../spec/src/load.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import { version } from '../../../base/src/own-build.ts';
-import { findProgram, PACKAGES, type Program } from '../../../base/src/programs.ts';
-import {
-  compareSeries,
-  parseVersion,
-  seriesOf,
-  TESTED_SERIES,
-} from '../../../mariadb/src/server/server-version.ts';
+import { messageOf, UserError } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
+import { findProgram, PACKAGES, version, type Program } from '@holdfast/base/processes';
+import { listed } from '@holdfast/base/text';
+import { backupFindings, dotenvFinding, keyFindings, type Finding, type Target } from '@holdfast/client';
+import { compareSeries, parseVersion, seriesOf, TESTED_SERIES } from '@holdfast/mariadb/server';
+import type { App } from '@holdfast/spec';
+import { dotenvClashes, loadApp } from '@holdfast/spec/parse';
 import { isKeyExported } from '../platform/backup/key-files.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { isFree } from '../platform/ports/ports.ts';
 import { ROUTER } from '../platform/processes/process-record.ts';
 import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../../../client/src/finding.ts';
 import { runningMismatch } from './running-version.ts';
 import { appArmorRemedy, CONFINED } from '../platform/database/apparmor.ts';
 

@@ -4,18 +4,15 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { OperationError } from '../../../base/src/errors.ts';
-import { lockFile } from '../../../base/src/file-lock.ts';
-import { examine } from '../../../base/src/liveness/hang-watch.ts';
-import { silenceText } from '../../../base/src/liveness/silence-text.ts';
-import { threadsOf } from '../../../base/src/liveness/thread-activity.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { isAlive } from '../../../base/src/process-identity.ts';
-import { PROCESSES } from '../../../engine/src/platform/components.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { lockFile } from '@holdfast/base/files';
+import { examine, silenceText, threadsOf } from '@holdfast/base/liveness';
+import { isAlive } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { PROCESSES } from '@holdfast/engine/status';
 import { holderOf, type StartedProcess } from '../platform/state/lock-holder.ts';
 import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
 import { UNIT_VARIABLE } from '../platform/systemd/unit-file.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { controlClient, probeController, unlessGone } from './control-client.ts';
 import type { LocalSetup } from './local-setup.ts';
 import { killController, requireOwnUnit } from './replace-controller.ts';

@@ -1,14 +1,14 @@
 /** Reaches the ledger of an application on this machine, through the records in its state folder. */
-import { UserError } from '../../../base/src/errors.ts';
-import { readIfThere } from '../../../base/src/files.ts';
-import { checkpointFolder } from '../../../ledger/src/checkpoint-folder.ts';
-import { Ledger } from '../../../ledger/src/client/ledger.ts';
+import { UserError } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import type { LedgerAccess } from '@holdfast/client';
+import { checkpointFolder } from '@holdfast/ledger/checkpoints';
+import { Ledger } from '@holdfast/ledger/client';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { ledgerFiles, storedLedgerUrls } from '../platform/ledger/resolve-ledger.ts';
 import { LEDGER } from '../platform/processes/process-record.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
-import type { LedgerAccess } from '../../../client/src/app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
 export function machineLedger({ state }: AppFolder): LedgerAccess {

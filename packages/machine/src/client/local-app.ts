@@ -1,16 +1,14 @@
 /** Brings an application up on this machine: starts or upgrades its controller, and has it load the file. */
-import { dotenvClashes } from '../../../spec/src/dotenv-clashes.ts';
-import { notesForMachine } from '../../../spec/src/platform-keys.ts';
-import { loadApp } from '../../../spec/src/load.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { AppStatus, MachineControl } from '../../../engine/src/controller/control.ts';
-import type { NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import type { LogLine, Target } from '@holdfast/client';
+import type { NamedPhasePlan } from '@holdfast/engine';
+import type { AppStatus, MachineControl } from '@holdfast/engine/status';
+import { notesForMachine, type RolloutSteps } from '@holdfast/spec';
+import { dotenvClashes, loadApp } from '@holdfast/spec/parse';
 import { openStateFolder } from '../platform/state/open-state-folder.ts';
 import { refuseOrphans } from '../platform/processes/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/state/state-folder.ts';
 import { updateSavedShell } from '../platform/systemd/saved-shell.ts';
-import type { LogLine, Target } from '../../../client/src/app-client.ts';
 import {
   controlClient,
   ControllerSilent,
@@ -23,7 +21,6 @@ import { followLogs, lastOutput } from './log-reader.ts';
 import { runningMismatch } from './running-version.ts';
 import { shellValues } from './shell-values.ts';
 import { startController, type StartedController } from './start-controller.ts';
-import type { RolloutSteps } from '../../../spec/src/model.ts';
 
 /** The polling interval for the controller, in ms. */
 const POLL_INTERVAL = 80;
@@ -138,9 +135,7 @@ export class LocalApp {
   async #upgradeController(): Promise<boolean> {
     const shell =
       (await runningMismatch(this.setup.state)) &&
-      (await (
-        await import('./replace-controller.ts')
-      ).stopOutdatedController(this.setup, this.#target));
+      (await (await import('./replace-controller.ts')).stopOutdatedController(this.setup, this.#target));
     if (shell === 'restarted') return true;
     const started = shell && (await startController({ ...this.setup, shell }));
     if (started !== undefined) {

@@ -1,10 +1,7 @@
 /** Finds the database of an application on this machine, for tools that connect to it directly. */
-import type { App } from '../../../spec/src/model.ts';
-import { servicesWithAccount } from '../../../spec/src/service-access.ts';
-import type { Environment } from '../../../base/src/environment.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { serviceUser } from '../../../mariadb/src/accounts.ts';
-import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { UserError, type Environment } from '@holdfast/base';
+import { connectionUrl, serviceUser } from '@holdfast/mariadb';
+import { servicesWithAccount, type App } from '@holdfast/spec';
 import { externalUrl } from '../platform/database/external-database.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { stateFolder } from '../platform/state/state-folder.ts';

@@ -1,5 +1,5 @@
 /** Where an application lives on this machine, and the reasons why its controller can exit. */
-import type { App } from '../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import type { StateFolder } from '../platform/state/state-folder.ts';
 
 /** After `moved` and `removed` the processes keep running. A moved folder needs a new controller at its new path. */

@@ -1,7 +1,7 @@
 /** Works on an application's processes directly, under its lock, for a controller or while there is none. */
-import { loadApp } from '../../../spec/src/load.ts';
+import type { NamedPhasePlan } from '@holdfast/engine';
+import { loadApp } from '@holdfast/spec/parse';
 import { Controller } from '../controller/controller.ts';
-import type { NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
 import { claimStateFolder } from '../platform/state/claim.ts';
 import { tryLock, type ControllerLock } from '../platform/state/lock.ts';
 import { MachinePlatform } from '../platform/machine-platform.ts';

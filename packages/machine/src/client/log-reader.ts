@@ -1,14 +1,12 @@
 /** Reads the log files of processes on this machine, while they are being written and truncated. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { readRange, unlessMissing } from '../../../base/src/files.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep, UserError } from '@holdfast/base';
+import { readRange, unlessMissing } from '@holdfast/base/files';
+import { inTimeOrder, timedByText, WITH_CONTROLLER, type LogLine, type LogQuery } from '@holdfast/client';
+import { jobId } from '@holdfast/spec/jobs';
 import { sizeOf } from '../platform/processes/log-file.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
-import type { LogLine, LogQuery } from '../../../client/src/app-client.ts';
-import { inTimeOrder, timedByText, WITH_CONTROLLER } from '../../../client/src/log-order.ts';
 
 /** The polling interval for followed files, in ms. */
 const FOLLOW_INTERVAL = 150;

@@ -1,13 +1,13 @@
 /** Notices generated secrets that have disappeared from a state folder, before `up` generates them again. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { listed, timeText } from '../../../base/src/format.ts';
+import { listed, timeText } from '@holdfast/base/text';
+import { generatedNames } from '@holdfast/client/backup';
 import { backupFiles } from '../platform/backup/backup-files.ts';
 import { hasData } from '../platform/backup/database-traces.ts';
 import { keyFiles } from '../platform/backup/key-files.ts';
 import { fileStateStore } from '../platform/state/file-state-store.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
-import { generatedNames } from '../../../client/src/backup/saved-secrets.ts';
 
 /** It is only a warning, because deleting a value is also the way to get a new one. */
 export async function lostSecretsWarning(state: StateFolder): Promise<string | undefined> {

@@ -1,14 +1,6 @@
 /** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
-import type { App } from '../../../spec/src/model.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import type { MetricsReport } from '../../../base/src/metrics/merge.ts';
-import type { AppStatus, Detail, MachineControl, MetricsEndpoint } from '../../../engine/src/controller/control.ts';
-import type { History, RestoreEvent } from '../../../engine/src/platform/history.ts';
-import type { JobResult } from '../../../engine/src/platform/job-status.ts';
-import { checkStateFolder } from '../platform/state/open-state-folder.ts';
-import { controlSocket } from '../platform/state/state-folder.ts';
-import type { NotifyTest } from '../../../engine/src/platform/status.ts';
-import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
+import { UserError } from '@holdfast/base';
+import type { MetricsReport } from '@holdfast/base/metrics';
 import type {
   AppClient,
   DatabaseClient,
@@ -18,14 +10,28 @@ import type {
   RouterAccess,
   RouterRequest,
   Target,
-} from '../../../client/src/app-client.ts';
-import type { InstalledBackup } from '../../../client/src/backup/backup-access.ts';
+} from '@holdfast/client';
+import type { InstalledBackup } from '@holdfast/client/backup';
+import type {
+  AppStatus,
+  Detail,
+  History,
+  JobResult,
+  MachineControl,
+  MetricsEndpoint,
+  NotifyTest,
+  RestoreEvent,
+  RolloutRequests,
+} from '@holdfast/engine/status';
+import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
+import { checkStateFolder } from '../platform/state/open-state-folder.ts';
+import { controlSocket } from '../platform/state/state-folder.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { lastOutput, readLogs } from './log-reader.ts';
 import { recordedEvents, recordEvent } from './recorded-events.ts';
 import { warnOfOtherController } from './running-version.ts';
-import type { RolloutRequests } from '../../../engine/src/scaling/rollout-request.ts';
 
 export async function connectMachine(target: Target): Promise<MachineClient> {
   const location = await findAppFolder(target);
@@ -101,7 +107,7 @@ export class MachineClient implements AppClient {
   }
 
   async definition(): Promise<App> {
-    const { loadApp } = await import('../../../spec/src/load.ts');
+    const { loadApp } = await import('@holdfast/spec/parse');
     return (await loadApp(this.#target.app, this.#target.cwd)).app;
   }
 
@@ -117,7 +123,7 @@ export class MachineClient implements AppClient {
 
   async runJob(name: string, onLine: (line: LogLine) => void): Promise<JobResult | undefined> {
     const { runMachineJob } = await import('./run-job.ts');
-    const { requireRunnable } = await import('../../../engine/src/controller/jobs.ts');
+    const { requireRunnable } = await import('@holdfast/engine');
     // The name becomes part of a path.
     requireRunnable(name, await this.status());
     const start = (): Promise<string> => this.#request((control) => control.runJob(name));

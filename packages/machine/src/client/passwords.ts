@@ -1,24 +1,29 @@
 /** Rotates the database passwords of an application on this machine, which are stored in the state folder. */
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileSafely } from '../../../base/src/files.ts';
-import { adminUser } from '../../../mariadb/src/accounts.ts';
-import { BEFORE, NEXT, type AccountFiles } from '../../../mariadb-ha/src/agent/account-files.ts';
+import { writeFileSafely } from '@holdfast/base/files';
+import { untilApplied, type PasswordRotation } from '@holdfast/client/database';
 import {
-  revokeOldValues,
-  keepsCertificate,
-  generateNextValues,
+  adminUser,
+  connectionUrl,
+  GROUP_CERTIFICATE,
+  probeDatabase,
+  type DatabaseProbeResult,
+} from '@holdfast/mariadb';
+import {
   activateNextValues,
+  BEFORE,
+  generateNextValues,
+  keepsCertificate,
+  NEXT,
   replaceValue,
+  revokeOldValues,
+  type AccountFiles,
   type FileChanges,
-} from '../../../mariadb-ha/src/agent/rotation.ts';
-import { connectionUrl } from '../../../mariadb/src/connection-url.ts';
-import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
-import { probeDatabase, type DatabaseProbeResult } from '../../../mariadb/src/probe.ts';
+} from '@holdfast/mariadb-ha/agent';
 import { isDatabaseServer } from '../platform/processes/process-record.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
-import { untilApplied, type PasswordRotation } from '../../../client/src/database/password-rotation.ts';
 
 /** How long the servers may take to apply a step, and one server to respond, in ms. */
 const FOLLOW_TIMEOUT = 60_000;

@@ -1,5 +1,5 @@
 /** How operations reach an application on this machine. Each function loads its code on demand, so that a command starts quickly. */
-import type { PlatformAccess } from '../../../client/src/platform-access.ts';
+import type { PlatformAccess } from '@holdfast/client';
 
 export const machineAccess: PlatformAccess = {
   connect: async (target) => (await import('./machine-client.ts')).connectMachine(target),
@@ -12,7 +12,7 @@ export const machineAccess: PlatformAccess = {
   secrets: async (target) => (await import('./secrets.ts')).machineSecrets(target),
   siteDefinition: async (target) => (await machineAccess.ownFile(target)).app,
   async ownFile({ app, cwd }) {
-    const { loadApp } = await import('../../../spec/src/load.ts');
+    const { loadApp } = await import('@holdfast/spec/parse');
     return loadApp(app, cwd);
   },
 };

@@ -1,14 +1,14 @@
 /** Keeps what a command writes from being served by the application, if that has ever run on this machine. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { partialPath } from '@holdfast/client/database';
+import { locateApp } from '@holdfast/spec';
 import { workingFolder } from '../platform/instances/working-folder.ts';
 import { hideFromRouter } from '../platform/routing/private-files.ts';
 import { fileStateStore } from '../platform/state/file-state-store.ts';
 import { stateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { partialPath } from '../../../client/src/database/dump.ts';
 
 export interface Output {
   readonly kind: 'dump' | 'folder';

@@ -2,20 +2,28 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { loadApp } from '../../../spec/src/load.ts';
-import { locateApp } from '../../../spec/src/locate.ts';
-import type { App } from '../../../spec/src/model.ts';
-import type { ApplicationState } from '../../../backup/src/archive/application-state.ts';
-import { compactTime } from '../../../backup/src/archive/format.ts';
-import { identityOf } from '../../../backup/src/archive/keys.ts';
-import { KEY_SEED_BYTES, settingsAt, type BackupSettings } from '../../../backup/src/settings.ts';
-import { volumeSettings } from '../../../engine/src/platform/backup-settings.ts';
-import { cloudVariables, credentialKeys } from '../../../backup/src/store/store-variables.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { isDataLost } from '../../../mariadb-ha/src/recovery/lost-data.ts';
-import { serverPaths } from '../../../mariadb-ha/src/server/server-config.ts';
+import { compactTime, identityOf, type ApplicationState } from '@holdfast/backup';
+import { cloudVariables, credentialKeys } from '@holdfast/backup/options';
+import { KEY_SEED_BYTES, settingsAt, type BackupSettings } from '@holdfast/backup/status';
+import { defined, messageOf, UserError } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import type { Target } from '@holdfast/client';
+import {
+  isKept,
+  isKeyAtHand,
+  keepCredentials,
+  noBackup,
+  requireKeepable,
+  setMissingSecrets,
+  type Rebuild,
+  type RebuildRequest,
+  type ShowProgress,
+} from '@holdfast/client/backup';
+import { volumeSettings } from '@holdfast/engine/platform';
+import { serverPaths } from '@holdfast/mariadb-ha/server';
+import { isDataLost } from '@holdfast/mariadb-ha/status';
+import { locateApp, type App } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { backupFiles, KEY_SEED } from '../platform/backup/backup-files.ts';
 import { hasData } from '../platform/backup/database-traces.ts';
 import { keyFiles, noteKeyExported } from '../platform/backup/key-files.ts';
@@ -33,11 +41,6 @@ import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { holderOf } from '../platform/state/lock-holder.ts';
 import { generatedSecret } from '../platform/state/secret-store.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { noBackup, type ShowProgress } from '../../../client/src/backup/backup-access.ts';
-import { isKept, requireKeepable } from '../../../client/src/backup/copied-keys.ts';
-import type { Rebuild, RebuildRequest } from '../../../client/src/backup/rebuild.ts';
-import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../../../client/src/backup/saved-secrets.ts';
 import type { AppFolder } from './app-folder.ts';
 import { inProcess, type LocalBackup } from './backup.ts';
 import { controlClient, unlessGone } from './control-client.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { HISTORY_SPAN } from '../../../engine/src/platform/history.ts';
+import { HISTORY_SPAN } from '@holdfast/engine/status';
 import { recordedEvents, recordEvent } from './recorded-events.ts';
 
 test('recorded events are kept for as long as the history', async (t) => {

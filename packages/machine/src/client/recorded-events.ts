@@ -1,8 +1,8 @@
 /** The events that commands add to the timeline. They are kept in a file, because a restore may run without a controller. */
 import { join } from 'node:path';
-import { readIfThere, writeJson } from '../../../base/src/files.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { HISTORY_SPAN, type TimelineEvent } from '../../../engine/src/platform/history.ts';
+import { parseJson } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import { HISTORY_SPAN, type TimelineEvent } from '@holdfast/engine/status';
 
 const FILE = 'events.json';
 

@@ -3,11 +3,11 @@
  * because any other signal makes it stop the whole application, and it is designed to be killed at any moment
  * (docs/internals/decisions/0060-upgrade-by-up.md).
  */
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { lockFile } from '../../../base/src/file-lock.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { isAlive, type ProcessIdentity } from '../../../base/src/process-identity.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { OperationError, pollUntil, sleep, UserError } from '@holdfast/base';
+import { lockFile } from '@holdfast/base/files';
+import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import type { ControllerMismatch } from '@holdfast/engine/status';
 import { MIGRATIONS } from '../platform/database/migration-command.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { holderOf, type StartedProcess } from '../platform/state/lock-holder.ts';
@@ -15,8 +15,6 @@ import { controlSocket, type StateFolder } from '../platform/state/state-folder.
 import { inheritedShell, requireStartable } from '../platform/successor.ts';
 import { updateSavedShell } from '../platform/systemd/saved-shell.ts';
 import { UNIT_VARIABLE } from '../platform/systemd/unit-file.ts';
-import type { ControllerMismatch } from '../../../engine/src/platform/version-mismatch.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { controlClient, unlessGone } from './control-client.ts';
 import type { LocalVersion } from './local-setup.ts';
 import { runningMismatch } from './running-version.ts';

@@ -2,20 +2,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { loadApp } from '../../../spec/src/load.ts';
-import { hasDatabaseAccount } from '../../../spec/src/service-access.ts';
-import type { Environment } from '../../../base/src/environment.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { migratorUser, serviceUser } from '../../../mariadb/src/accounts.ts';
+import { messageOf, type Environment } from '@holdfast/base';
+import type { OneOffCommand, Target } from '@holdfast/client';
+import { requireService } from '@holdfast/engine/status';
+import { migratorUser, serviceUser } from '@holdfast/mariadb';
+import { hasDatabaseAccount } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { runningEndpoints } from '../platform/instances/running-endpoints.ts';
 import { serviceEnvironment, withTemplates } from '../platform/instances/service-environment.ts';
 import { workingFolder } from '../platform/instances/working-folder.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
-import { requireService } from '../../../engine/src/scaling/override-checks.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { localDatabase } from './local-database.ts';
-import type { OneOffCommand } from '../../../client/src/one-off-command.ts';
 import { warnOfOtherController } from './running-version.ts';
 import { recordCommand } from '../platform/backup/one-off-commands.ts';
 

@@ -1,15 +1,14 @@
 /** Runs a job on this machine, and follows it to its end. */
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import type { JobResult } from '../../../engine/src/platform/job-status.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import type { LogLine } from '@holdfast/client';
+import type { JobResult } from '@holdfast/engine/status';
+import { jobId } from '@holdfast/spec/jobs';
 import { logFile } from '../platform/instances/machine-instances.ts';
 import { JobFiles } from '../platform/jobs/job-files.ts';
 import { settleRun } from '../platform/jobs/settle-run.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { sizeOf } from '../platform/processes/log-file.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
-import type { LogLine } from '../../../client/src/app-client.ts';
 import { readOn } from './log-reader.ts';
 
 /** The polling interval, in ms. */

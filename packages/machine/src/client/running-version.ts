@@ -1,8 +1,8 @@
 /** Compares the controller that runs on this machine with this CLI. */
-import { ownBuild } from '../../../base/src/own-build.ts';
+import { ownBuild } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { controllerMismatch, type ControllerMismatch } from '@holdfast/engine/status';
 import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
-import { controllerMismatch, type ControllerMismatch } from '../../../engine/src/platform/version-mismatch.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts';
 
 /**

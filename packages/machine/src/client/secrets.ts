@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { syncFolder, unlessMissing } from '../../../base/src/files.ts';
+import { syncFolder, unlessMissing } from '@holdfast/base/files';
+import type { Target } from '@holdfast/client';
+import type { SecretStore } from '@holdfast/client/operations';
+import { locateApp } from '@holdfast/spec';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import type { SecretStore } from '../../../client/src/secrets/secrets.ts';
 
 export async function machineSecrets({ app, cwd }: Target): Promise<SecretStore> {
   const state = stateFolder((await locateApp(app, cwd)).folder);

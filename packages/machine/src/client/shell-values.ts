@@ -2,8 +2,8 @@
  * Finds the variables that the file takes from the shell. A command sends them to the controller, whose environment may
  * differ. Pure.
  */
-import type { App } from '../../../spec/src/model.ts';
-import { cloudVariables } from '../../../backup/src/store/store-variables.ts';
+import { cloudVariables } from '@holdfast/backup/options';
+import type { App } from '@holdfast/spec';
 
 export function shellVariables(app: App): string[] {
   const sources = [

@@ -2,10 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
-import { EXIT_USER, OperationError, UserError } from '../../../base/src/errors.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
-import { ownProgram } from '../../../base/src/own-program.ts';
-import { SMALL_MALLOC } from '../../../base/src/small-heap.ts';
+import { EXIT_USER, OperationError, orUndefined, UserError } from '@holdfast/base';
+import { ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
 import { holderOf } from '../platform/state/lock-holder.ts';
 import { ControllerLost } from './control-client.ts';
 import { EXIT_TAKEN, type LocalSetup } from './local-setup.ts';

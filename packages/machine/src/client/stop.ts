@@ -1,11 +1,10 @@
 /** Stops an application on this machine, including whatever a killed controller has left running. */
 import { existsSync } from 'node:fs';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { errorCode, OperationError, pollUntil } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { terminateOrphans } from '../platform/processes/orphans.ts';
 import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
 import { findAppFolder } from './app-folder.ts';
 import { controlClient, probeController, unlessGone } from './control-client.ts';
 

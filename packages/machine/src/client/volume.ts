@@ -2,12 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { loadApp } from '../../../spec/src/load.ts';
-import { EXIT_FAILED, UserError } from '../../../base/src/errors.ts';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { requireVolume, type Target, type VolumeCommand } from '@holdfast/client';
+import { loadApp } from '@holdfast/spec/parse';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { volumeFolder } from '../platform/state/state-folder.ts';
-import type { Target } from '../../../client/src/app-client.ts';
-import { requireVolume, type VolumeCommand } from '../../../client/src/volumes/volume-command.ts';
 import { findAppFolder } from './app-folder.ts';
 
 /** @returns the command's exit code */

@@ -1,7 +1,6 @@
 /** Observes which services of an earlier version can no longer be started, because the folder has the code of a later one. */
-import type { Observation } from '../../../engine/src/platform/observation.ts';
-import type { Platform, ResolvedApp } from '../../../engine/src/platform/platform.ts';
-import type { Desired } from '../../../engine/src/controller/desired.ts';
+import type { Desired } from '@holdfast/engine';
+import type { Observation, Platform, ResolvedApp } from '@holdfast/engine/platform';
 
 /** The one command that leads from a failed release back to a healthy application. */
 export const RECOVERY =

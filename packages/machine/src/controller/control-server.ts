@@ -4,12 +4,10 @@ import { existsSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import * as z from 'zod';
-import { httpListener } from '../../../base/src/calls/http.ts';
-import { serve } from '../../../base/src/calls/serve.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { ownBuild } from '../../../base/src/own-build.ts';
-import { rolloutRequestsSchema } from '../../../engine/src/platform/rollout-status.ts';
-import type { MachineControl } from '../../../engine/src/controller/control.ts';
+import { messageOf } from '@holdfast/base';
+import { httpListener, serve } from '@holdfast/base/calls';
+import { ownBuild } from '@holdfast/base/processes';
+import { rolloutRequestsSchema, type MachineControl } from '@holdfast/engine/status';
 
 export interface ServedControl extends MachineControl {
   /** Resolves when a reconciliation has run. */

@@ -3,43 +3,46 @@
  * on what it observes, so the controller can be killed and restarted at any moment. The settings and the platform store
  * everything that the next controller needs.
  */
-import { isJobId } from '../../../spec/src/jobs/job-id.ts';
-import type { App } from '../../../spec/src/model.ts';
-import { messageOf, UserError } from '../../../base/src/errors.ts';
-import { untilTick } from '../../../base/src/sleep.ts';
-import { PROCESSES } from '../../../engine/src/platform/components.ts';
-import type { Observation } from '../../../engine/src/platform/observation.ts';
+import { defined, messageOf, shortDigest, untilTick, UserError } from '@holdfast/base';
+import { LoopProgress } from '@holdfast/base/liveness';
 import {
+  downgradeBlocker,
+  isSettled,
+  jobVersion,
+  MACHINE_PHASES,
+  observeAndPlan,
+  statusOf,
+  withStickySessions,
+  type Desired,
+  type NamedPhasePlan,
+  type PhaseInput,
+} from '@holdfast/engine';
+import {
+  componentOfStep,
+  describeStep,
+  isReleaseStep,
   ResolvedAppOutdated,
+  servingOf,
+  withServing,
   type ControllerStateStore,
+  type MachineStep,
+  type Observation,
   type Platform,
+  type ReleaseStep,
   type ResolvedApp,
-} from '../../../engine/src/platform/platform.ts';
-import { describeStep, componentOfStep, type MachineStep, type ScaleStep } from '../../../engine/src/platform/step.ts';
-import type { Explanation, ExplainRequest } from '../../../router/src/explain.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
-import { downgradeBlocker } from '../../../engine/src/controller/contract.ts';
-import { LoadScaling } from '../../../engine/src/controller/load-scaling.ts';
-import { observeAndPlan } from '../../../engine/src/controller/observe-and-plan.ts';
-import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
-import { ReconcileCounts } from '../../../engine/src/controller/reconcile-counts.ts';
-import { statusOf, withStickySessions } from '../../../engine/src/controller/status.ts';
+  type ScaleStep,
+} from '@holdfast/engine/platform';
+import { PROCESSES, type AppStatus } from '@holdfast/engine/status';
+import { CanaryWatch, LoadScaling, ReconcileCounts } from '@holdfast/engine/watchers';
+import type { ExplainRequest, Explanation, TableChange } from '@holdfast/router/tables';
+import type { App } from '@holdfast/spec';
+import { isJobId } from '@holdfast/spec/jobs';
 import { DesiredStore } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
 import { explainOnMachine } from './explain.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
-import { CanaryWatch } from '../../../engine/src/controller/canary/watch.ts';
-import type { PhaseInput } from '../../../engine/src/controller/phase.ts';
-import { servingOf, withServing } from '../../../engine/src/release/serving.ts';
-import { isReleaseStep, type ReleaseStep } from '../../../engine/src/release/state.ts';
-import type { Desired } from '../../../engine/src/controller/desired.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { jobVersion } from '../../../engine/src/controller/jobs.ts';
 import { CodeWatch, RECOVERY } from './code-watch.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { LoopProgress } from '../../../base/src/liveness/loop-progress.ts';
 import { firstSteps } from './first-steps.ts';
 
 /** The longest pause between two reconciliations, during a change and at rest, in ms. */

@@ -4,27 +4,23 @@
  */
 import { randomUUID } from 'node:crypto';
 import pLimit from 'p-limit';
-import type { App } from '../../../spec/src/model.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { ownBuild } from '../../../base/src/own-build.ts';
-import type { Observation } from '../../../engine/src/platform/observation.ts';
-import type {
-  ControllerState,
-  ControllerStateStore,
-  Platform,
-  ResolvedApp,
-} from '../../../engine/src/platform/platform.ts';
-import { requireSiteKey } from '../../../spec/src/site-checks.ts';
+import { shortDigest, UserError } from '@holdfast/base';
+import { ownBuild } from '@holdfast/base/processes';
+import type { Desired } from '@holdfast/engine';
 import {
   nextMaintenance,
   nextState,
   releaseStateOf,
+  type ControllerState,
+  type ControllerStateStore,
+  type Observation,
+  type Platform,
   type ReleaseState,
   type ReleaseStep,
-} from '../../../engine/src/release/state.ts';
-import { requireService, requireWithinBounds } from '../../../engine/src/scaling/override-checks.ts';
-import type { Desired } from '../../../engine/src/controller/desired.ts';
+  type ResolvedApp,
+} from '@holdfast/engine/platform';
+import { requireService, requireWithinBounds } from '@holdfast/engine/status';
+import { requireSiteKey, type App } from '@holdfast/spec';
 import { keptScale } from './kept-scale.ts';
 
 type Restarts = ControllerState['restarts'];

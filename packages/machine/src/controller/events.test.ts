@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { COMPONENT_NAMES } from '../../../engine/src/platform/components.ts';
-import type { Observation } from '../../../engine/src/platform/observation.ts';
+import type { Observation } from '@holdfast/engine/platform';
+import { COMPONENT_NAMES } from '@holdfast/engine/status';
 import { changesBetween } from './events.ts';
 
 function observed(state: string, instances: object[] = []): Observation {

@@ -1,11 +1,14 @@
 /** Events of the controller on a machine, for the terminal and the controller's log. */
-import { jobId } from '../../../spec/src/jobs/job-id.ts';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import { COMPONENT_NAMES } from '../../../engine/src/platform/components.ts';
-import { describeResult, newResults } from '../../../engine/src/platform/job-results.ts';
-import type { InstanceObservation, Observation } from '../../../engine/src/platform/observation.ts';
-import { reportChanges } from '../../../router/src/router/router-report.ts';
-import type { UnresponsiveProcess } from '../../../engine/src/platform/status.ts';
+import { hostAndPort } from '@holdfast/base/network';
+import type { InstanceObservation, Observation } from '@holdfast/engine/platform';
+import {
+  COMPONENT_NAMES,
+  describeResult,
+  newResults,
+  type UnresponsiveProcess,
+} from '@holdfast/engine/status';
+import { reportChanges } from '@holdfast/router/plan';
+import { jobId } from '@holdfast/spec/jobs';
 
 export interface ControllerEvent {
   /** The time in ms since the epoch. */

@@ -1,19 +1,18 @@
 /** Answers `explain` on a machine, from the owner table and the router's sticky sessions. */
-import type { App } from '../../../spec/src/model.ts';
-import type { Observation } from '../../../engine/src/platform/observation.ts';
-import type { Platform, ResolvedApp } from '../../../engine/src/platform/platform.ts';
+import type { Observation, Platform, ResolvedApp } from '@holdfast/engine/platform';
+import { isReplicated } from '@holdfast/router/handoff';
 import {
   explainKey,
+  ownerOfSlot,
   remainingDrainTime,
   requireTable,
   routedKey,
   statefulServiceOf,
-  type Explanation,
   type ExplainRequest,
-} from '../../../router/src/explain.ts';
-import { isReplicated } from '../../../router/src/handoff/replicated-table.ts';
-import { ownerOfSlot } from '../../../router/src/owner-table.ts';
-import { slotOf } from '../../../sessions/src/protocol/slot.ts';
+  type Explanation,
+} from '@holdfast/router/tables';
+import { slotOf } from '@holdfast/sessions/protocol';
+import type { App } from '@holdfast/spec';
 
 export interface ExplainInput<P extends ResolvedApp> {
   readonly app: App;

@@ -1,8 +1,12 @@
 /** Plans the first steps for a version without applying them, for `up --dry-run`. */
-import { announcedContract } from '../../../engine/src/controller/contract.ts';
-import type { PhaseInput } from '../../../engine/src/controller/phase.ts';
-import { MACHINE_PHASES, plan, type NamedPhasePlan } from '../../../engine/src/controller/plan.ts';
-import { nextState } from '../../../engine/src/release/state.ts';
+import {
+  announcedContract,
+  MACHINE_PHASES,
+  plan,
+  type NamedPhasePlan,
+  type PhaseInput,
+} from '@holdfast/engine';
+import { nextState } from '@holdfast/engine/platform';
 
 export function firstSteps(input: PhaseInput): readonly NamedPhasePlan[] {
   const desired = { ...input.desired, refused: undefined };

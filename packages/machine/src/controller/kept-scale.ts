@@ -1,5 +1,5 @@
-import type { App } from '../../../spec/src/model.ts';
-import type { ControllerState } from '../../../engine/src/platform/platform.ts';
+import type { ControllerState } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 
 /**
  * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.

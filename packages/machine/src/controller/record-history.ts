@@ -1,14 +1,13 @@
 /** Records an application's history: its traffic in the controller's memory, and its events in a file too. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeJson } from '../../../base/src/files.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
-import type { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
-import type { History, TimelineEvent } from '../../../engine/src/platform/history.ts';
-import { recordTraffic } from '../../../engine/src/platform/history/record-traffic.ts';
-import { handoffSessions } from '../../../engine/src/platform/history/status-changes.ts';
-import type { ResolvedApp } from '../../../engine/src/platform/platform.ts';
-import { readCounters, type TrafficCounters } from '../../../router/src/router/runtime/traffic-counters.ts';
+import { orUndefined } from '@holdfast/base';
+import { writeJson } from '@holdfast/base/files';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
+import type { ResolvedApp } from '@holdfast/engine/platform';
+import type { History, TimelineEvent } from '@holdfast/engine/status';
+import { handoffSessions, recordTraffic } from '@holdfast/engine/watchers';
+import { readCounters, type TrafficCounters } from '@holdfast/router/runtime';
 import type { Controller } from './controller.ts';
 import { Timeline } from './timeline.ts';
 

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HEALTHY, PRIMARY, REPLICA } from '../../../engine/test/statuses.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { AWAITS_RESTART } from '../../../mariadb-ha/src/cluster/restart-order.ts';
-import { holdReason } from '../../../mariadb/src/migration-hold.ts';
-import { HISTORY_SPAN } from '../../../engine/src/platform/history.ts';
-import { BARE_STATUS } from '../../../engine/test/sample-observations.ts';
-import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../../engine/src/platform/status.ts';
+import { defined } from '@holdfast/base';
+import {
+  HISTORY_SPAN,
+  type InstanceStatus,
+  type MemberStatus,
+  type ServiceStatus,
+} from '@holdfast/engine/status';
+import { AWAITS_RESTART } from '@holdfast/mariadb-ha/status';
+import { holdReason } from '@holdfast/mariadb/tables';
+import { HEALTHY, PRIMARY, REPLICA } from '@holdfast/engine/testing/statuses';
+import { BARE_STATUS } from '@holdfast/engine/testing/sample-observations';
 import { Timeline, type Snapshot } from './timeline.ts';
 
 interface Facts {

@@ -1,17 +1,16 @@
 /** The events of the last hour on a machine, derived from successive statuses. Pure. */
-import { HISTORY_SPAN, type TimelineEvent } from '../../../engine/src/platform/history.ts';
-import { sessionLosses } from '../../../engine/src/platform/history/session-losses.ts';
+import { withoutQuotes } from '@holdfast/base/text';
+import { HISTORY_SPAN, type Status, type TimelineEvent } from '@holdfast/engine/status';
 import {
   crashes,
   failedMigrations,
   primaryChanges,
   scalings,
   serversDown,
+  sessionLosses,
   type Change,
   type LastPrimary,
-} from '../../../engine/src/platform/history/status-changes.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
-import { withoutQuotes } from '../../../base/src/quoted-text.ts';
+} from '@holdfast/engine/watchers';
 
 /** Bounds the memory while many instances are in a crash loop. The oldest crashes go first. */
 const MAX_EVENTS = 500;

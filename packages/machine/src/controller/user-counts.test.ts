@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../spec/src/parse.ts';
-import type { InstanceObservation } from '../../../engine/src/platform/observation.ts';
-import { sampleInstance, sampleObservation } from '../../../engine/test/sample-observations.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import { parseApp } from '@holdfast/spec/parse';
+import { sampleInstance, sampleObservation } from '@holdfast/engine/testing/sample-observations';
 import { withUsers } from './user-counts.ts';
 
 const app = parseApp(

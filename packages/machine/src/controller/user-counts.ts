@@ -1,10 +1,10 @@
 /**
  * Adds user counts to the instances of services that are scaling down, so that those with the fewest users are removed.
  */
-import type { Service } from '../../../spec/src/model.ts';
-import type { InstanceObservation, Observation } from '../../../engine/src/platform/observation.ts';
-import { instanceCount } from '../../../engine/src/scaling/instance-count.ts';
-import type { Desired } from '../../../engine/src/controller/desired.ts';
+import type { Desired } from '@holdfast/engine';
+import type { InstanceObservation, Observation } from '@holdfast/engine/platform';
+import { instanceCount } from '@holdfast/engine/watchers';
+import type { Service } from '@holdfast/spec';
 
 /** Returns the user counts of a service, by instance. */
 export type CountUsers = (service: string) => Promise<Readonly<Record<string, number>>>;

@@ -1,8 +1,7 @@
 /** `holdfast watchdog` runs when the controller's watchdog has heard nothing from it, and replaces it if it hangs. */
-import { loadApp } from '../../../spec/src/load.ts';
-import { locateApp } from '../../../spec/src/locate.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { createLogger } from '../../../base/src/log.ts';
+import { createLogger, messageOf, OperationError, type DaemonContext } from '@holdfast/base';
+import { locateApp } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { replaceHungController } from '../client/hung-controller.ts';
 import type { LocalSetup } from '../client/local-setup.ts';
 import { runningVersionId } from '../controller/desired-store.ts';
@@ -10,7 +9,6 @@ import type { StartedProcess } from '../platform/state/lock-holder.ts';
 import { stateFolder } from '../platform/state/state-folder.ts';
 import { inheritedShell, requireStartable } from '../platform/successor.ts';
 import { controllerShell } from '../platform/systemd/saved-shell.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 
 /** @param version the `runningVersionId` that the controller has last sent */
 export async function examineController(

@@ -1,20 +1,24 @@
 /** Collects the metrics of every component of an application on this machine. */
 import { join } from 'node:path';
-import { OperationError } from '../../../base/src/errors.ts';
-import { exposition, SOURCE_TIMEOUT } from '../../../base/src/metrics/exposition.ts';
-import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../../base/src/metrics/merge.ts';
-import { readMetrics } from '../../../base/src/metrics/read-metrics.ts';
+import { OperationError } from '@holdfast/base';
+import {
+  exposition,
+  gatherMetrics,
+  readMetrics,
+  SOURCE_TIMEOUT,
+  type MetricsReport,
+  type MetricsSource,
+} from '@holdfast/base/metrics';
+import type { Status } from '@holdfast/engine/status';
+import { statusMetrics, type ReconcileCounts } from '@holdfast/engine/watchers';
+import { adminUser } from '@holdfast/mariadb';
+import { serverMetrics } from '@holdfast/mariadb-ha/server';
+import { routerMetrics } from '@holdfast/router/runtime';
+import { proxyMetrics } from '@holdfast/sql-proxy';
 import { storedPassword } from '../client/database.ts';
-import type { ReconcileCounts } from '../../../engine/src/controller/reconcile-counts.ts';
-import { statusMetrics } from '../../../engine/src/controller/status-metrics.ts';
-import { adminUser } from '../../../mariadb/src/accounts.ts';
-import { serverMetrics } from '../../../mariadb-ha/src/metrics/server-metrics.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { DATABASE, LEDGER, ROUTER, SQL_PROXY } from '../platform/processes/process-record.ts';
 import { type StateFolder, routerSocket } from '../platform/state/state-folder.ts';
-import type { Status } from '../../../engine/src/platform/status.ts';
-import { routerMetrics } from '../../../router/src/router/runtime/router-metrics.ts';
-import { proxyMetrics } from '../../../sql-proxy/src/proxy-metrics.ts';
 import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
 
 export interface MeasuredController {

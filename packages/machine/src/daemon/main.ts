@@ -1,13 +1,12 @@
 /** `holdfast controller` runs an application without a terminal, for `up --detach` and for process supervisors. */
 import { basename, join } from 'node:path';
-import { loadApp } from '../../../spec/src/load.ts';
-import type { AppLocation } from '../../../spec/src/locate.ts';
-import { createLogger, type Logger } from '../../../base/src/log.ts';
-import { withoutQuotes } from '../../../base/src/quoted-text.ts';
+import { createLogger, type DaemonContext, type Logger } from '@holdfast/base';
+import { withoutQuotes } from '@holdfast/base/text';
+import type { AppLocation } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { EXIT_TAKEN, type ControllerExit } from '../client/local-setup.ts';
 import { stateFolder } from '../platform/state/state-folder.ts';
 import { controllerShell } from '../platform/systemd/saved-shell.ts';
-import type { DaemonContext } from '../../../base/src/daemon-context.ts';
 import { removedError, runApplication } from './running-application.ts';
 
 /**

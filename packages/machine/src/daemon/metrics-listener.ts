@@ -8,12 +8,10 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { isSameSecret } from '../../../base/src/digest.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { METRICS_CONTENT_TYPE } from '../../../base/src/metrics/exposition.ts';
-import type { MetricsReport } from '../../../base/src/metrics/merge.ts';
-import type { MetricsEndpoint } from '../../../engine/src/controller/control.ts';
+import { isSameSecret, messageOf } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { METRICS_CONTENT_TYPE, type MetricsReport } from '@holdfast/base/metrics';
+import type { MetricsEndpoint } from '@holdfast/engine/status';
 import { SavedPorts } from '../platform/ports/saved-ports.ts';
 import { scopeOf, type StateFolder } from '../platform/state/state-folder.ts';
 

@@ -2,15 +2,13 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Notify } from '../../../spec/src/model.ts';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { shellWord } from '../../../base/src/shell-command.ts';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { shellWord } from '@holdfast/base/text';
+import type { AppStatus, NotifyStatus } from '@holdfast/engine/status';
+import { callUrl, Notifier, type NotifierDependencies } from '@holdfast/engine/watchers';
+import type { Notify } from '@holdfast/spec';
 import type { LocalSetup } from '../client/local-setup.ts';
-import type { AppStatus } from '../../../engine/src/controller/control.ts';
-import { callUrl } from '../../../engine/src/controller/notify/call-url.ts';
-import { Notifier, type NotifierDependencies } from '../../../engine/src/controller/notify/notifier.ts';
 import { backupFiles } from '../platform/backup/backup-files.ts';
-import type { NotifyStatus } from '../../../engine/src/platform/status.ts';
 
 export interface MachineNotifications {
   status(): NotifyStatus;

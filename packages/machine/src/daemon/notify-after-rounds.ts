@@ -1,12 +1,11 @@
 /** Gives the notifier the controller's status after its reconciliations, if the file has `notify`. */
 import { randomUUID } from 'node:crypto';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import type { NotifyTest } from '@holdfast/engine/status';
 import type { LocalSetup } from '../client/local-setup.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { MachinePlatform } from '../platform/machine-platform.ts';
 import type { MachineResolvedApp } from '../platform/resolve-app.ts';
-import type { NotifyTest } from '../../../engine/src/platform/status.ts';
 import type { MachineNotifications } from './notifications.ts';
 
 /** The least time between two statuses, and how long a test may take, in ms. */

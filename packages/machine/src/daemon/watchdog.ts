@@ -5,13 +5,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { untilHung } from '../../../base/src/liveness/hang-watch.ts';
-import { killedText, silenceText } from '../../../base/src/liveness/silence-text.ts';
-import { threadsWithChildren } from '../../../base/src/liveness/thread-activity.ts';
-import { ownProgram } from '../../../base/src/own-program.ts';
-import { signalProcess } from '../../../base/src/process-identity.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { PROCESSES } from '../../../engine/src/platform/components.ts';
+import { sleep } from '@holdfast/base';
+import { killedText, silenceText, threadsWithChildren, untilHung } from '@holdfast/base/liveness';
+import { ownProgram, signalProcess } from '@holdfast/base/processes';
+import { PROCESSES } from '@holdfast/engine/status';
 
 /** The least time between two equal lines, in ms, and the time without one after which the controller is examined, in seconds. */
 const BEAT_INTERVAL = 5_000;

@@ -2,15 +2,20 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
-import { defined, nonEmpty } from '../../../base/src/defined.ts';
-import type { SecretSource, App } from '../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../spec/src/service-access.ts';
-import { isReplicated } from '../../../router/src/handoff/replicated-table.ts';
-import type { OwnerTable } from '../../../router/src/owner-table.ts';
-import type { TableChange } from '../../../router/src/table-history.ts';
-import type { InstanceObservation, Observation } from '../../../engine/src/platform/observation.ts';
-import type { Platform, ActiveAppState, VersionProbes, CodeQuestion } from '../../../engine/src/platform/platform.ts';
-import { isJobStep, type MachineStep } from '../../../engine/src/platform/step.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import {
+  isJobStep,
+  type ActiveAppState,
+  type CodeQuestion,
+  type InstanceObservation,
+  type MachineStep,
+  type Observation,
+  type Platform,
+  type VersionProbes,
+} from '@holdfast/engine/platform';
+import { isReplicated } from '@holdfast/router/handoff';
+import type { OwnerTable, TableChange } from '@holdfast/router/tables';
+import { hasSqlProxy, servicesWithAccount, type App, type SecretSource } from '@holdfast/spec';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { startLogRotation } from './processes/log-file.ts';
 import { MachineDatabase } from './database/machine-database.ts';
@@ -26,7 +31,6 @@ import { MachineMigrations } from './database/machine-migrations.ts';
 import { MIGRATIONS } from './database/migration-command.ts';
 import { MachineRouter } from './routing/machine-router.ts';
 import { resolveMachineApp, type MachineResolvedApp } from './resolve-app.ts';
-import { servicesWithAccount } from '../../../spec/src/service-access.ts';
 import { removeAccount } from './database/resolve-database.ts';
 import { Rest } from './rest.ts';
 import { MachineHangs } from './processes/machine-hangs.ts';

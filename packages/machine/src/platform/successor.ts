@@ -1,6 +1,6 @@
 /** Gathers and checks what a new controller needs while the one that it replaces is still running. */
 import { delimiter } from 'node:path';
-import type { App } from '../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import type { MachineContext } from './instances/environment.ts';
 import { isFree } from './ports/ports.ts';
 import { SavedPorts } from './ports/saved-ports.ts';

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { accountsDigest, parseAccounts, readAccountFiles } from './account-files.ts';
 
 const files = { holdfast: 'a', 'holdfast-migrator': 'm', 'holdfast-service-login': 'l' };

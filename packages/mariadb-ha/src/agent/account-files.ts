@@ -5,20 +5,20 @@
 import { createHmac } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { isTemporaryFile } from '../../../base/src/files.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { isTemporaryFile } from '@holdfast/base/files';
 import {
   adminUser,
+  GROUP_CERTIFICATE,
   heartbeatUser,
   isDeclaredUser,
   migratorUser,
+  readSmallFile,
   replicaUser,
   serviceUser,
   type Account,
   type DatabaseAccounts,
-} from '../../../mariadb/src/accounts.ts';
-import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
-import { readSmallFile } from '../../../mariadb/src/small-file.ts';
+} from '@holdfast/mariadb';
 
 /** File name prefixes for the next and the previous value during a rotation. Both values are valid too. */
 export const NEXT = 'next.';

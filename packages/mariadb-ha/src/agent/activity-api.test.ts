@@ -6,10 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { client } from '../../../base/src/calls/client.ts';
-import { overHttp } from '../../../base/src/calls/http.ts';
-import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '../../../mariadb/src/activity/watch-request.ts';
-import { sendReport } from '../../../sql-proxy/src/statistics/remote-reports.ts';
+import { client, overHttp } from '@holdfast/base/calls';
+import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '@holdfast/mariadb/activity';
+import { sendReport } from '@holdfast/sql-proxy/routing';
 import { activityApi, type AgentActivity } from './activity-api.ts';
 import { routeListener } from './routes.ts';
 

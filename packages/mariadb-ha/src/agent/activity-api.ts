@@ -4,15 +4,21 @@
  */
 import { join } from 'node:path';
 import * as z from 'zod';
-import { httpListener } from '../../../base/src/calls/http.ts';
-import { serve } from '../../../base/src/calls/serve.ts';
-import { serviceOf, type DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
-import { rankQueries, type QueryRanking, type RankingRequest } from '../../../mariadb/src/activity/query-ranking.ts';
-import { QueryStore } from '../../../mariadb/src/activity/query-store.ts';
-import { schemaChangedAt, serverActivity, type ServerActivity } from '../../../mariadb/src/activity/server-activity.ts';
-import { ACTIVITY_PATH, PROOF_HEADER, provesWatch } from '../../../mariadb/src/activity/watch-request.ts';
-import { provenAccount } from '../../../sql-proxy/src/routing/remote-news.ts';
-import { STATEMENTS_PATH } from '../../../sql-proxy/src/statistics/remote-reports.ts';
+import { httpListener, serve } from '@holdfast/base/calls';
+import { serviceOf, type DatabaseAccounts } from '@holdfast/mariadb';
+import {
+  ACTIVITY_PATH,
+  PROOF_HEADER,
+  provesWatch,
+  QueryStore,
+  rankQueries,
+  schemaChangedAt,
+  serverActivity,
+  type QueryRanking,
+  type RankingRequest,
+  type ServerActivity,
+} from '@holdfast/mariadb/activity';
+import { provenAccount, STATEMENTS_PATH } from '@holdfast/sql-proxy/routing';
 import { serverPaths } from '../server/server-config.ts';
 import { parseAccounts, readAccountFiles } from './account-files.ts';
 import type { AgentSettings } from './agent-settings.ts';

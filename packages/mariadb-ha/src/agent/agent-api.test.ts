@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { PROOF_HEADER, provesWatch, watchProof } from '../../../mariadb/src/activity/watch-request.ts';
+import { ChildWatch } from '@holdfast/base/liveness';
+import { PROOF_HEADER, provesWatch, watchProof } from '@holdfast/mariadb/activity';
 import { agentApi } from './agent-api.ts';
 import { agentStateSchema, type AgentState } from './agent-state.ts';
 import { routeListener } from './routes.ts';
-import { ChildWatch } from '../../../base/src/liveness/child-watch.ts';
 
 const MIGRATOR = { user: 'migrator', password: 'new', also: ['old'] };
 

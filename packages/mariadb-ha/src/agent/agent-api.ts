@@ -6,10 +6,10 @@ import { createServer } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { TLSSocket } from 'node:tls';
-import { httpListener } from '../../../base/src/calls/http.ts';
-import { only, serve } from '../../../base/src/calls/serve.ts';
-import { liveText } from '../../../base/src/liveness/silence-text.ts';
-import { LONGEST_WATCH, PROOF_HEADER } from '../../../mariadb/src/activity/watch-request.ts';
+import { httpListener, only, serve } from '@holdfast/base/calls';
+import { liveText } from '@holdfast/base/liveness';
+import { LONGEST_WATCH, PROOF_HEADER } from '@holdfast/mariadb/activity';
+import { NEWS_PATH, serveNews } from '@holdfast/sql-proxy/routing';
 import type { BackupServer } from '../backup/backup-server.ts';
 import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
 import type { DatabaseAgent } from './database-agent.ts';
@@ -26,8 +26,6 @@ import {
   type CheckResult,
   type ProxyCheck,
 } from './proxy-checks.ts';
-import { NEWS_PATH } from '../../../sql-proxy/src/routing/news.ts';
-import { serveNews } from '../../../sql-proxy/src/routing/remote-news.ts';
 import {
   closeOf,
   headerOf,

@@ -2,10 +2,11 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { liveAccount, type DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
+import type { Log } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
+import { liveAccount, type DatabaseAccounts } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import { checkInstalled, type ServerSession } from '@holdfast/mariadb/server';
 import type { BackupRole } from '../backup/local-server.ts';
 import { memberRole } from '../backup/member-role.ts';
 import { abandonRestore, pendingRestore, swapInRestore } from '../backup/restored-data.ts';
@@ -35,7 +36,6 @@ import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import { requestClone } from './clone-request.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { asDonor, linkCloneLog } from './donor.ts';
 import { watchExit } from './exit-watch.ts';
 import { MemberAuth } from './member-auth.ts';
@@ -49,7 +49,6 @@ import { MemberComparison } from '../verify/member-comparison.ts';
 import { OwnRepair } from '../verify/own-repair.ts';
 import { MemberNews } from './member-news.ts';
 import { replicaAccess } from './proxy-checks.ts';
-import { checkInstalled } from '../../../mariadb/src/server/server-version.ts';
 
 const SESSION_TIMEOUT = 10_000;
 /** A comparison reads a table without a key in one statement, which may take this many ms. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { agentSettings } from './agent-settings.ts';
 
 const least = { HOLDFAST_DATABASE_NAME: 'shop', HOLDFAST_ACCOUNTS_FOLDER: '/accounts' };

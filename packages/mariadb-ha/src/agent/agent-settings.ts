@@ -1,11 +1,8 @@
 /** Reads the agent's settings from its environment variables. */
 import * as z from 'zod';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { durationIn, textIn, type Environment } from '../../../base/src/environment.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { parseSettings } from '../../../mariadb/src/settings/settings-file.ts';
+import { defined, durationIn, textIn, UserError, type Environment } from '@holdfast/base';
+import type { DatabaseSettings, SeveralServers } from '@holdfast/mariadb/options';
+import { parseSettings } from '@holdfast/mariadb/settings';
 import { memberSchema, type MemberSettings } from '../cluster/member-settings.ts';
 
 export interface AgentSettings {

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sendRequest } from '../../../base/src/http-request.ts';
+import { OperationError } from '@holdfast/base';
+import { sendRequest } from '@holdfast/base/network';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 

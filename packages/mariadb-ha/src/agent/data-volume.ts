@@ -1,8 +1,8 @@
 /** Prepares and locks the server's volume, which may have the wrong owner or be in use. */
 import { access, constants, mkdir, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
-import { lockFile, type LockRequest } from '../../../base/src/file-lock.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
+import { lockFile, type LockRequest } from '@holdfast/base/files';
 
 /**
  * Creates the folder if it is missing.

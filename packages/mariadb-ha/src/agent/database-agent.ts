@@ -7,15 +7,13 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep, sleepOrThrow } from '../../../base/src/sleep.ts';
-import { ChildWatch } from '../../../base/src/liveness/child-watch.ts';
-import type { Account, DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
-import type { DatabaseUse } from '../../../mariadb/src/activity/database-use.ts';
-import { watchFor } from '../../../mariadb/src/activity/database-watch.ts';
-import { provesWatch } from '../../../mariadb/src/activity/watch-request.ts';
+import { defined, messageOf, OperationError, sleep, sleepOrThrow, type Log } from '@holdfast/base';
+import { ChildWatch } from '@holdfast/base/liveness';
+import type { Account, DatabaseAccounts } from '@holdfast/mariadb';
+import { provesWatch, watchFor, type DatabaseUse } from '@holdfast/mariadb/activity';
+import { checkInstalled, isRunning, selectSeries, volumeProblem } from '@holdfast/mariadb/server';
+import { readSettings, SETTINGS_FILE, settingsDigest, settingsFileBeside } from '@holdfast/mariadb/settings';
+import { singleServerFeed, type NewsFeed } from '@holdfast/sql-proxy/routing';
 import type { Coordination } from '../cluster/lease-store.ts';
 import { LocalServer, SINGLE_SERVER, type BackupRole } from '../backup/local-server.ts';
 import { swapInRestore } from '../backup/restored-data.ts';
@@ -24,21 +22,11 @@ import { pathWithSstScript } from '../galera/sst-script.ts';
 import { serverMetrics } from '../metrics/server-metrics.ts';
 import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
-import { volumeProblem } from '../../../mariadb/src/server/diagnosis.ts';
 import { lullingPause, type PollPause } from '../server/lull.ts';
 import type { DesiredServer } from '../server/prepare-server.ts';
-import { isRunning } from '../../../mariadb/src/server/server-process.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
-import { selectSeries } from '../../../mariadb/src/server/installed-series.ts';
-import { checkInstalled } from '../../../mariadb/src/server/server-version.ts';
-import {
-  readSettings,
-  SETTINGS_FILE,
-  settingsDigest,
-  settingsFileBeside,
-} from '../../../mariadb/src/settings/settings-file.ts';
 import { volumeOf } from '../server/volume.ts';
 import {
   accountFileNames,
@@ -54,7 +42,6 @@ import { asOwner, lockFolder, makeFolder } from './data-volume.ts';
 import { closeLostClients } from './lost-clients.ts';
 import { memberProxySocket, runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
-import { singleServerFeed, type NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
 import { EVENT_HOLD_FILE, readEventHold } from '../events/event-hold.ts';
 
 /** How long to wait for another agent's server to release the lock, in seconds. */

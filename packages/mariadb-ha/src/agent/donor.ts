@@ -1,6 +1,6 @@
 /** Protects a member's server while mariadb-backup reads it, for a clone or a base backup. */
-import { BEAT } from '../../../mariadb/src/accounts.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { BEAT } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberServer } from '../cluster/member.ts';
 import { unblockClone } from '../cluster/unblock-clone.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import { createServer, type Socket } from 'node:net';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 
 /** The record type that starts a TLS connection (RFC 8446, 5.1). */
 const HANDSHAKE = 22;

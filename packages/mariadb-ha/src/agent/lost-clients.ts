@@ -3,11 +3,9 @@
  * that have acknowledged everything. Within a transaction the last response is usually unacknowledged, and the kernel then retransmits it
  * for a quarter of an hour instead.
  */
-import { messageOf } from '../../../base/src/errors.ts';
-import { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
-import { retransmissions, unreachableEnds } from '../../../base/src/unreachable-hosts.ts';
+import { messageOf, sleep, untilTick, type Log } from '@holdfast/base';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import { retransmissions, unreachableEnds } from '@holdfast/base/network';
 
 /** The interval between checks, in ms. */
 const INTERVAL = 2_000;

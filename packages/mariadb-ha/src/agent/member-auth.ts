@@ -1,6 +1,6 @@
 /** Authentication between members. Each member has its own account, and all share one certificate. */
-import { OperationError } from '../../../base/src/errors.ts';
-import { replicaUser, type Account, type DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
+import { OperationError } from '@holdfast/base';
+import { replicaUser, type Account, type DatabaseAccounts } from '@holdfast/mariadb';
 import type { MemberAddress, Upstream } from '../cluster/member.ts';
 import { memberCertificate } from './account-files.ts';
 import type { CloneRequest } from './clone-request.ts';

@@ -5,9 +5,8 @@
 import { Agent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { abortable } from '../../../base/src/abortable.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sendRequest } from '../../../base/src/http-request.ts';
+import { abortable, OperationError } from '@holdfast/base';
+import { sendRequest } from '@holdfast/base/network';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import { groupTls } from './group-tls.ts';
 

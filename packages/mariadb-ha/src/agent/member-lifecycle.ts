@@ -1,9 +1,8 @@
 /** Does the work of each phase of member-phase.ts. It runs one replication or Galera member for each generation. */
 import { randomUUID } from 'node:crypto';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { messageOf, pollUntil, sleep, untilTick } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { NewsFeed } from '@holdfast/sql-proxy/routing';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
@@ -22,7 +21,6 @@ import {
   type MemberPhase,
   type PhaseResult,
 } from './member-phase.ts';
-import type { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -1,12 +1,11 @@
 /** What a member tells the SQL proxies: the same as its health checks say, and how long that holds. */
 import { isIP } from 'node:net';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
+import { NewsFeed, type Access, type Offer } from '@holdfast/sql-proxy/routing';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import type { ClusterMember, CoWriterHealth } from '../cluster/member.ts';
 import { checkTimeout } from '../cluster/proxy-config.ts';
-import { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
-import type { Access, Offer } from '../../../sql-proxy/src/routing/news.ts';
 
 /** All values are in ms. */
 const TIMING = {

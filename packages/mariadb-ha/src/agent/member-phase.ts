@@ -2,7 +2,7 @@
  * The phases in which a member changes its topology or follows a restore, and their transitions. In both cases the primary stops
  * accepting writes and records in the lease that all members restart from its data. See the diagram in docs/architecture.md. Pure.
  */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { isOfGeneration, topologyOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';
 

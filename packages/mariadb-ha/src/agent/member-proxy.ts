@@ -4,12 +4,10 @@
  */
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { messageOf } from '../../../base/src/errors.ts';
-import { RuntimeSocket } from '../../../base/src/haproxy/runtime-socket.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
-import type { ChildWatch } from '../../../base/src/liveness/child-watch.ts';
-import { probeHaproxy } from '../../../base/src/liveness/probes.ts';
+import { messageOf, sleep, untilTick, type Log } from '@holdfast/base';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import { probeHaproxy, type ChildWatch } from '@holdfast/base/liveness';
+import { startTool } from '@holdfast/mariadb/server';
 import {
   addressCommands,
   addServerCommands,
@@ -17,7 +15,6 @@ import {
   type ProxySpec,
 } from '../cluster/proxy-config.ts';
 import { writeProxyFiles } from '../cluster/proxy-files.ts';
-import { startTool } from '../../../mariadb/src/server/tools.ts';
 
 /** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
 const POLL_INTERVAL = 100;

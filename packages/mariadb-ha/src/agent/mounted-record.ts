@@ -3,7 +3,7 @@
  * minutes.
  */
 import { join } from 'node:path';
-import { writeJson } from '../../../base/src/files.ts';
+import { writeJson } from '@holdfast/base/files';
 import { readStampFile } from '../server/data-stamp.ts';
 import type { RecordStore } from '../server/data-guard.ts';
 import { advanced } from '../server/data-record.ts';

@@ -1,15 +1,15 @@
 /** Agents' requests to each other, over real sockets and without servers. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { freePort } from '../../../testing/src/free-port.ts';
-import { makeGroupCertificate } from '../../../mariadb/src/group-certificate.ts';
+import { ChildWatch } from '@holdfast/base/liveness';
+import { makeGroupCertificate } from '@holdfast/mariadb';
+import { freePort } from '@holdfast/testing/free-port';
 import type { MemberState } from '../cluster/member.ts';
 import { agentApi, serveAgentApi } from './agent-api.ts';
 import type { AgentMember } from './agent-member.ts';
 import { Peers } from './peers.ts';
 import { checkMember } from './proxy-checks.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
-import { ChildWatch } from '../../../base/src/liveness/child-watch.ts';
 
 const GROUP = makeGroupCertificate();
 const HOST = '127.0.0.1';

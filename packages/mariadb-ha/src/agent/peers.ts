@@ -1,7 +1,6 @@
 /** A member's view of its peers: their addresses, the state that they report, and what is recorded about them. */
 import { connect } from 'node:net';
-import { OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
+import { OperationError, type Log } from '@holdfast/base';
 import { addedMembers } from '../cluster/added-members.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
 import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';

@@ -3,7 +3,7 @@
  * a crash waits until every proxy has marked it down. Until then a proxy could send it new clients, which would read
  * stale data.
  */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { FALL } from '../cluster/proxy-config.ts';
 
 /** Each proxy polls more than once a second, so one that has not polled for this many ms has stopped. */

@@ -2,9 +2,9 @@
  * On a machine, each member records its server's process in a file. Other members read it to see whether the server has
  * exited.
  */
-import { writeFileSafely } from '../../../base/src/files.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../base/src/process-identity.ts';
-import { readSmallFile } from '../../../mariadb/src/small-file.ts';
+import { writeFileSafely } from '@holdfast/base/files';
+import { identify, isAlive, type ProcessIdentity } from '@holdfast/base/processes';
+import { readSmallFile } from '@holdfast/mariadb';
 
 export async function recordServer(file: string, pid: number): Promise<void> {
   const identity = identify(pid);

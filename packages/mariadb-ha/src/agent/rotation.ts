@@ -4,8 +4,7 @@
  * so a rotation can be interrupted anywhere and resumed. Pure, except for generating the new values.
  */
 import { randomBytes } from 'node:crypto';
-import { adminUser, PASSWORD_BYTES } from '../../../mariadb/src/accounts.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../mariadb/src/group-certificate.ts';
+import { adminUser, GROUP_CERTIFICATE, makeGroupCertificate, PASSWORD_BYTES } from '@holdfast/mariadb';
 import { accountFileNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
 
 /** File contents to write in this order. Null removes the file. */

@@ -3,7 +3,7 @@
  * agent, and members ask each other all the time.
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 
 export interface Exchange {
   readonly request: IncomingMessage;

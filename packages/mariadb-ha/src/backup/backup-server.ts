@@ -1,6 +1,6 @@
 /** What backups and restores need from one database server. Its agent serves this, and a single server on a machine needs none. */
 import type { Readable } from 'node:stream';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import type { LogOffset, LogPosition, LogRead } from './binlog-scan.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 

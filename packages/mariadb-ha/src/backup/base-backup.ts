@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { OperationError } from '../../../base/src/errors.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import { DIES_WITH_PARENT, startTool, withLogin, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
+import { OperationError } from '@holdfast/base';
+import type { Account } from '@holdfast/mariadb';
+import { DIES_WITH_PARENT, startTool, withLogin, type ToolEnvironment } from '@holdfast/mariadb/server';
 
 export interface BaseSource {
   /** Its scratch folder must have room for the tables that are not InnoDB, and for the redo log of the backup's duration. */

@@ -4,9 +4,8 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 import { constants, crc32, inflateSync } from 'node:zlib';
-import { OperationError } from '../../../base/src/errors.ts';
-import { erasureIn, type Erasure } from '../../../mariadb/src/erasure.ts';
-import { entryTable } from '../../../mariadb/src/ledger-tables.ts';
+import { OperationError } from '@holdfast/base';
+import { entryTable, erasureIn, type Erasure } from '@holdfast/mariadb/tables';
 
 export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 export const HEADER_BYTES = 19;

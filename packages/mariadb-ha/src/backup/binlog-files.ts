@@ -1,8 +1,7 @@
 /** The binary log files in a data directory. */
 import { open, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
-import { readRange, readIfThere, removeFile, writeFileSafely } from '../../../base/src/files.ts';
+import { noteStreamed, readIfThere, readRange, removeFile, writeFileSafely } from '@holdfast/base/files';
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
   beginsRun,

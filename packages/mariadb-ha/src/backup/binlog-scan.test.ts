@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
-import { logFileStart, transaction } from '../../../backup/test/made-up-log.ts';
+import { logFileStart, transaction } from '@holdfast/backup/testing/made-up-log';
 import { EventSplitter, TransactionTracker } from './binlog-events.ts';
 import { noteUnloggedStart } from './binlog-files.ts';
 import { firstPosition, lastPosition, locate, scan } from './binlog-scan.ts';

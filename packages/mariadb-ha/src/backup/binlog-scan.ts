@@ -3,8 +3,8 @@
  * together with a fingerprint of that transaction.
  */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { journalTable } from '@holdfast/mariadb/tables';
 import { sequenceOf } from '../replication/gtid.ts';
 import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
 import {

@@ -2,21 +2,24 @@
  * Digests a database as it is at one position of its binary log, while the application writes. InnoDB's rows come from one snapshot.
  * Definitions and other tables have no snapshot, so the reader excuses those that the log shows changing before the digest's end.
  */
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import { checksumOf, COMPARING_SESSION, rangesOf, type Checksum } from '../../../mariadb/src/compare/checksums.ts';
-import { qualifiedName, type ListedTable } from '../../../mariadb/src/compare/compared-table.ts';
-import type { KeyRange } from '../../../mariadb/src/compare/key-range.ts';
+import { messageOf, sleepOrThrow } from '@holdfast/base';
+import { errorNumber, isAccepted } from '@holdfast/mariadb';
 import {
+  checksumOf,
+  COMPARING_SESSION,
   describeTable,
   listTables,
   objectDefinitions,
+  qualifiedName,
+  rangesOf,
   tableDefinition,
+  type Checksum,
+  type KeyRange,
+  type ListedTable,
   type Queryable,
-} from '../../../mariadb/src/compare/read-objects.ts';
+} from '@holdfast/mariadb/compare';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { sequenceOf } from '../replication/gtid.ts';
-import { isAccepted, errorNumber } from '../../../mariadb/src/server-error.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 
 /** A digest is `start`, then each table with its ranges, and then `end` or `failure`. */

@@ -3,13 +3,12 @@ import { cp, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { BEAT, hexText, type Account } from '../../../mariadb/src/accounts.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { BEAT, hexText, type Account } from '@holdfast/mariadb';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { ServerSession, startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 import type {
   BackupServer,
   BaseRequest,

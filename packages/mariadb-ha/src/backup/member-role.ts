@@ -1,5 +1,5 @@
 /** The `BackupRole` of a replication or Galera member. */
-import { pollUntil } from '../../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';
 import { sequenceOf } from '../replication/gtid.ts';

@@ -1,8 +1,8 @@
 /** Finds the tables that a restore cannot bring back as they are. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hexText } from '../../../mariadb/src/accounts.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { hexText } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 
 export interface OmittedTable {
   readonly table: string;

@@ -1,11 +1,8 @@
 /** A `BackupServer` behind its agent. Both sides authenticate with the members' shared certificate. */
 import type { IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
-import { client, type Remote, type Transport } from '../../../base/src/calls/client.ts';
-import { overHttp } from '../../../base/src/calls/http.ts';
-import { only } from '../../../base/src/calls/serve.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { withSilenceLimit } from '../../../base/src/silence-limit.ts';
+import { OperationError, withSilenceLimit } from '@holdfast/base';
+import { client, only, overHttp, type Remote, type Transport } from '@holdfast/base/calls';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';

@@ -2,7 +2,7 @@
  * Decides which settings a replay of the binary log runs under. The log has a statement's `sql_mode`, character sets and time zone,
  * but no other variable. Pure.
  */
-import { settingNumber, type DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
+import { settingNumber, type DatabaseSettings } from '@holdfast/mariadb/options';
 
 /**
  * These shape what a statement or a row leaves in a table or its indexes, so the archive records them. No other recorded name

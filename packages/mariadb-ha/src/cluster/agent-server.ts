@@ -2,23 +2,17 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError } from '../../../base/src/errors.ts';
-import { diskBytes } from '../../../base/src/process-usage.ts';
-import { withSilenceLimit } from '../../../base/src/silence-limit.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
+import { OperationError, sleep, withSilenceLimit } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { bootId, diskBytes } from '@holdfast/base/processes';
+import { GROUP_CERTIFICATE, type Account } from '@holdfast/mariadb';
+import { CANNOT_ROLL_BACK, diagnose, isRunning, ServerSession, ToolFailure } from '@holdfast/mariadb/server';
 import type { ChildServer } from '../server/child-server.ts';
 import { readStampFile, recordMismatch, storedData, writeStamp } from '../server/data-stamp.ts';
 import { blamesData, brokenTable } from '../recovery/corruption.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { bootId } from '../../../base/src/process-identity.ts';
-import { CANNOT_ROLL_BACK, diagnose } from '../../../mariadb/src/server/diagnosis.ts';
-import { isRunning } from '../../../mariadb/src/server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
-import { ToolFailure } from '../../../mariadb/src/server/tools.ts';
-import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
 import { rollBackPrepared } from '../server/binlog-recovery.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { clonedPosition, receiveClone, settleSwap, type CloneChoice, type CloneTarget } from './clone.ts';
@@ -26,7 +20,6 @@ import type { MemberAddress, MemberServer } from './member.ts';
 import { relaxedFiles, type RelaxedFiles } from '../recovery/relaxed-files.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { sequenceOf } from '../replication/gtid.ts';
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 /** How long a starting server may neither respond nor use its disk, in ms. Crash recovery may take any time. */
 const START_SILENCE = 600_000;

@@ -6,17 +6,24 @@ import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { withoutGarbage } from '../../../base/src/buffer-garbage.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { syncFolder, syncTree } from '../../../base/src/files.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
+import { OperationError } from '@holdfast/base';
+import { syncFolder, syncTree, withoutGarbage } from '@holdfast/base/files';
+import { requireProgram } from '@holdfast/base/processes';
+import type { Account } from '@holdfast/mariadb';
+import {
+  dataVersion,
+  forgetSeries,
+  pathForVersion,
+  programVersion,
+  refuseDowngrade,
+  selectSeries,
+  startTool,
+  withLogin,
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
 import { unfinishedFolder } from '../server/data-folder.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { forgetSeries, pathForVersion, selectSeries } from '../../../mariadb/src/server/installed-series.ts';
-import { dataVersion, programVersion, refuseDowngrade } from '../../../mariadb/src/server/server-version.ts';
 import type { MemberAddress } from './member.ts';
-import { startTool, withLogin, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 
 export interface CloneTarget extends ToolEnvironment {
   /** The server's own folder. */

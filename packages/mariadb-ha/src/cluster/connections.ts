@@ -1,5 +1,5 @@
 /** Finds and kills the client connections of a member's server. */
-import type { ServerSession, ServerRow } from '../../../mariadb/src/server/server-session.ts';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 
 /**
  * Returns all connections of these accounts, because one that has just logged in may start replicating at any moment.

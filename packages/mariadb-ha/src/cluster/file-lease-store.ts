@@ -6,8 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync, watch } from 'node:fs';
 import { link, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode } from '../../../base/src/errors.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { errorCode, orUndefined } from '@holdfast/base';
 import { NO_LEASE, parseLease, type DatabaseLease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 

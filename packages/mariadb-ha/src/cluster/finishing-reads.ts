@@ -5,8 +5,8 @@
  * every later statement that writes. That leaves a schema change that had passed this check but had yet to get its locks, so the
  * server's locks decide what counts as a read. A connection is closed whenever the server cannot tell.
  */
-import { refusalNumber } from '../../../mariadb/src/server-error.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { refusalNumber } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { killConnections } from './connections.ts';
 import type { RunningServer } from './member.ts';
 

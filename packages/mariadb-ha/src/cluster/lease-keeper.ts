@@ -4,9 +4,7 @@
  * may consider it expired.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../../base/src/defined.ts';
-import { GrowingTimeout } from '../../../base/src/growing-timeout.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { defined, GrowingTimeout, sleep, untilTick } from '@holdfast/base';
 import type { LeaseStore } from './lease-store.ts';
 import { isOfGeneration, showsLife, type DatabaseLease, type Generation, type LeaseChange } from './lease.ts';
 import {

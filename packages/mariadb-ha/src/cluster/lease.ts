@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { memberSchema } from './member-settings.ts';
 import { comparisonRecordSchema, verifyRequestSchema } from '../verify/comparison-record.ts';
 

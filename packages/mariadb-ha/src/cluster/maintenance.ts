@@ -1,6 +1,6 @@
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import type { Log } from '../../../base/src/log.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import type { Log } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { ServerSession } from '@holdfast/mariadb/server';
 
 /** The dependencies of the background tasks that maintain a member's server. */
 export interface MaintenanceDependencies {

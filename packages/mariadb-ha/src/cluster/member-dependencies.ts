@@ -1,7 +1,7 @@
 /** The dependencies that replication and Galera members have in common. */
-import type { Log } from '../../../base/src/log.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import type { Log } from '@holdfast/base';
+import type { Account } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { MemberAddress, MemberState } from './member.ts';
 import type { PaceDependencies } from './reconcile-pace.ts';
 import type { GateDependencies } from './switchover-gate.ts';

@@ -2,11 +2,11 @@
  * The types that replication and Galera members share: addresses, reported state, and the interfaces of a member and
  * its server.
  */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
+import type { Account } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { DataReport } from '../recovery/data-report.ts';
 import type { RelaxedFiles } from '../recovery/relaxed-files.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 export interface MemberAddress {
   readonly id: string;

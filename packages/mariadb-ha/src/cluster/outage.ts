@@ -1,5 +1,5 @@
 /** Says why a database with several servers accepts no writes: what has happened to its primary, and who can take over. Pure. */
-import { firstLine } from '../../../base/src/format.ts';
+import { firstLine } from '@holdfast/base/text';
 import { topologyOf, type DatabaseLease } from './lease.ts';
 
 interface Member {

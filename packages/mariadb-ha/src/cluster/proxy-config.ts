@@ -9,7 +9,7 @@ import {
   quoted,
   token,
   UNUSED_HTTP_CLIENT_LINE,
-} from '../../../base/src/haproxy/syntax.ts';
+} from '@holdfast/base/haproxy';
 import type { MemberAddress } from './member.ts';
 import { DEFAULT_TIMEOUT } from './timeouts.ts';
 

@@ -4,7 +4,7 @@
  * decide when the member reconciles. What it then decides never depends on them, so a lost one costs time and nothing else.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { DatabaseLease } from './lease.ts';
 import type { MemberAddress } from './member.ts';

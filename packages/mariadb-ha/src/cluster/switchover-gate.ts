@@ -4,11 +4,11 @@
  * is known to have the primary's values, until the command of `migrations.run` has ended, and until the SQL proxies have let open
  * transactions finish.
  */
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber } from '@holdfast/mariadb';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
+import type { ClientDrain } from '@holdfast/sql-proxy/routing';
 import type { DatabaseLease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import type { ClientDrain } from '../../../sql-proxy/src/routing/news-feed.ts';
 
 /** How long a switchover waits for long writes or a migration command before it gives up, in ms. */
 export const LONG_WRITE_PATIENCE = 45_000;

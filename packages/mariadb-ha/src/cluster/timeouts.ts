@@ -2,7 +2,7 @@
  * How long a primary may be unresponsive before a failover. The timeout starts at `database.failoverTimeout` and grows while the host is
  * overloaded, or when failovers follow each other: another member of an overloaded host is just as slow. Pure.
  */
-import { restartDelay } from '../../../base/src/backoff.ts';
+import { restartDelay } from '@holdfast/base';
 
 /** The default of `database.failoverTimeout`, in ms. All other member timeouts are written for this value. */
 export const DEFAULT_TIMEOUT = 2_000;

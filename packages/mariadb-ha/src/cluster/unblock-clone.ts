@@ -5,9 +5,9 @@
  * MariaDB commits in groups, in which one leader waits for all. If the leader is killed first, the followers are told
  * that they committed although no replica has their writes. So the followers are killed before the leader.
  */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 import { killConnections } from './connections.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 const POLL_INTERVAL = 100;
 /** The number of polls that a standby gets to acknowledge the blocking writes. */

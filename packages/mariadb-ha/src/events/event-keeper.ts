@@ -1,9 +1,8 @@
 /** Runs a member's event scheduler while it is the primary, and keeps its events' status in step with the others' (see event-plan.ts). */
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { messageOf, sleep, untilTick } from '@holdfast/base';
+import { isFatal } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
 import { keepLocal, readEvents, reloadEvent, resetOriginators, writeStatus } from './event-sql.ts';
 import { isFenced } from '../site/fence.ts';

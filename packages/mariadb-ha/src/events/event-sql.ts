@@ -1,7 +1,7 @@
 /** The statements with which a member reads and changes its own copy of the events. None of them is replicated. */
-import { hexText, quotedName } from '../../../mariadb/src/accounts.ts';
+import { hexText, quotedName } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { WSREP_OFF } from '../server/prepare-server.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { EventStatus, StoredEvent } from './event-plan.ts';
 
 const IS_OVER = "IFNULL(on_completion = 'PRESERVE' AND execute_at <= UTC_TIMESTAMP(), FALSE)";

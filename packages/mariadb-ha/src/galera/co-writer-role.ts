@@ -3,13 +3,11 @@
  * causal reads make a member that lags or was frozen wait, so this role needs no lease of its own. It has its own loop and session,
  * so that a failover, which can block the member's other roles for seconds, cuts no connection to this server.
  */
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { isFatal, SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { CoWriterHealth } from '../cluster/member.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { SYNC_TABLE_PRIVILEGES } from '../../../mariadb/src/table-privileges.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { durablePosition, readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 

@@ -2,7 +2,7 @@
  * Keeps `migrations.run` apart from a clone or base backup of the same Galera server. The server rejects schema changes at the end of a
  * copy, and a machine does not repeat a command that has failed.
  */
-import { pollUntil } from '../../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
 
 const TAKE = "SELECT 1 FROM DUAL WHERE GET_LOCK('holdfast_donor', 0)";
 /** The wait is limited, so that a long copy does not hold up a release, nor a long migration a clone. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import { FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG } from '../server/flushing.ts';
 import { GaleraMember } from './galera-member.ts';

@@ -3,7 +3,7 @@
  * quorum continues. The members use the lease to decide which server is the primary, and which one bootstraps after all
  * have stopped. Only the primary accepts writes, unless the file says `writers: all`.
  */
-import { errorCode, messageOf } from '../../../base/src/errors.ts';
+import { errorCode, messageOf } from '@holdfast/base';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type {
   ClusterMember,

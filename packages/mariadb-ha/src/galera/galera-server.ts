@@ -1,16 +1,14 @@
 /** A Galera member's server, which runs as a child of its agent. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileSafely } from '../../../base/src/files.ts';
+import { writeFileSafely } from '@holdfast/base/files';
+import { diagnose, DIES_WITH_PARENT, offlineServer, startTool, ToolFailure } from '@holdfast/mariadb/server';
 import type { AgentServer } from '../cluster/agent-server.ts';
 import { receiveClone, type CloneChoice, type CloneTarget } from '../cluster/clone.ts';
 import type { MemberAddress } from '../cluster/member.ts';
 import { GALERA } from '../recovery/data-report.ts';
 import { wasNotClosed } from '../server/binlog-recovery.ts';
-import { diagnose } from '../../../mariadb/src/server/diagnosis.ts';
-import { offlineServer } from '../../../mariadb/src/server/offline-server.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { DIES_WITH_PARENT, startTool, ToolFailure } from '../../../mariadb/src/server/tools.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
 import { writeSstScript } from './sst-script.ts';

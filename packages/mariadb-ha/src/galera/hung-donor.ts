@@ -5,10 +5,10 @@
  * - The pause waits for a schema change that has begun, which in turn waits for the backup's lock. Then the backup is given up.
  * - Another server joins or leaves. Killing the donor is the only remedy, and loses no acknowledged write.
  */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { killConnections, processList } from '../cluster/connections.ts';
 import type { MemberServer } from '../cluster/member.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 
 /** Both values are in ms. A deadlock has to end well before the failover timeout. */

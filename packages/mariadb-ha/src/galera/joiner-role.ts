@@ -3,8 +3,7 @@
  * cluster, clones a donor first, or restores quorum. next-start.ts decides which.
  */
 import { randomUUID } from 'node:crypto';
-import { restartDelay } from '../../../base/src/backoff.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { restartDelay, sleep } from '@holdfast/base';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { nextEpoch } from '../recovery/first-start.ts';

@@ -1,10 +1,9 @@
 /** Generates the Galera section of a server's option file. Pure. */
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import { ALL_STATEMENTS } from '../../../mariadb/src/causal-reads.ts';
-import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
+import { hostAndPort } from '@holdfast/base/network';
+import { ALL_STATEMENTS, GROUP_CERTIFICATE } from '@holdfast/mariadb';
+import { quotedOption } from '@holdfast/mariadb/server';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
-import { quotedOption } from '../../../mariadb/src/server/option-file.ts';
 import { positionText, type GaleraPosition } from './position.ts';
 import { SST_METHOD } from './sst-script.ts';
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /** Where the Debian, Red Hat and MariaDB packages install the library. */
 const LIBRARY_PATHS = [

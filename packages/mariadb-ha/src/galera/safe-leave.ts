@@ -2,8 +2,8 @@
  * Galera counts a crashed server towards the quorum until it has evicted it. If a second of three servers leaves before
  * then, even cleanly, the third is left without quorum.
  */
+import { pollUntil } from '@holdfast/base';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { readWsrepStatus } from './wsrep-status.ts';
 

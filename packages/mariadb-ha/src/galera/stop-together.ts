@@ -2,7 +2,7 @@
  * Orders the members that stop at the same time, as all do for `down`. A server that left while another still wrote would lack the last
  * transactions, and the next start would then depend on one disk. So all stop writing, and each applies everything before it leaves.
  */
-import { pollUntil } from '../../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
 import type { MemberState } from '../cluster/member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 

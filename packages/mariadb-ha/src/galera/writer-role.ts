@@ -5,9 +5,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { migratorUser } from '../../../mariadb/src/accounts.ts';
+import { messageOf, sleep } from '@holdfast/base';
+import { isFatal, migratorUser } from '@holdfast/mariadb';
 import { killConnections, connectionsExcept, connectionsOf } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
@@ -15,7 +14,6 @@ import { FinishingReads } from '../cluster/finishing-reads.ts';
 import { claimOf, failoverOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { flushedPositions } from './last-writers.ts';
 import { positionText } from './position.ts';

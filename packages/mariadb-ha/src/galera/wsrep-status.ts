@@ -1,6 +1,6 @@
 /** Reads and interprets a server's wsrep status variables. */
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { FLUSH_REDO_LOG } from '../server/flushing.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 
 export interface WsrepStatus {

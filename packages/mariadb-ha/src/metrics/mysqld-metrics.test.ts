@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { exposition } from '../../../base/src/metrics/exposition.ts';
+import { exposition } from '@holdfast/base/metrics';
 import { mysqldSamples, type ServerSnapshot } from './mysqld-metrics.ts';
 
 const named = (values: Record<string, string>): ServerSnapshot['status'] =>

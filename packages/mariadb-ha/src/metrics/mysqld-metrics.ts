@@ -2,7 +2,7 @@
  * Turns a server's status into Prometheus samples. The names match mysqld_exporter, so existing dashboards and alerts
  * work. Pure.
  */
-import type { Labels, Sample } from '../../../base/src/metrics/exposition.ts';
+import type { Labels, Sample } from '@holdfast/base/metrics';
 
 export type SnapshotRow = Readonly<Record<string, string | number | null>>;
 

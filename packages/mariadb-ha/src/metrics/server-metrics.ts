@@ -1,7 +1,7 @@
 /** All metrics of one server: those of mysqld_exporter, and what only Holdfast knows. */
-import { defineMetrics, exposition } from '../../../base/src/metrics/exposition.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { defineMetrics, exposition } from '@holdfast/base/metrics';
+import type { Account } from '@holdfast/mariadb';
+import { ServerSession } from '@holdfast/mariadb/server';
 import { volumeOf } from '../server/volume.ts';
 import { mysqldSamples, type ServerSnapshot } from './mysqld-metrics.ts';
 

@@ -1,8 +1,7 @@
 /** Detects corrupt data, so that the member is re-cloned and never promoted. */
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { errorNumber, quotedName } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { WSREP_OFF } from '../server/prepare-server.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
 
 /** These phrases from `diagnose` blame the environment and not the data. */
 const ENVIRONMENT =

@@ -4,8 +4,7 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { offlineServer } from '../../../mariadb/src/server/offline-server.ts';
-import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
+import { offlineServer, startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { relaxedFiles } from './relaxed-files.ts';
 
 const RESULT = 'holdfast-gap';

@@ -1,9 +1,9 @@
 /** The files behind a replica's relaxed flushing. The record is in the data directory, so it is copied and replaced with the data. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readIfThere, removeFile, syncFolder, unlessMissing, writeJson } from '../../../base/src/files.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { bootId } from '../../../base/src/process-identity.ts';
+import { parseJson } from '@holdfast/base';
+import { readIfThere, removeFile, syncFolder, unlessMissing, writeJson } from '@holdfast/base/files';
+import { bootId } from '@holdfast/base/processes';
 import { continuousLogs, forgetUnloggedStart } from '../backup/binlog-files.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { relaxedRunSchema, type RelaxedRun } from './relaxed-run.ts';

@@ -5,14 +5,12 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { withSilenceLimit } from '../../../base/src/silence-limit.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
+import { messageOf, OperationError, withSilenceLimit } from '@holdfast/base';
+import type { Account } from '@holdfast/mariadb';
+import { startTool, withLogin, type ServerSession, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { sequenceOf } from '../replication/gtid.ts';
 import { appliedPosition } from '../replication/replication-sql.ts';
 import { serverPaths } from '../server/server-config.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { startTool, withLogin, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 import { relayStart } from './relay-start.ts';
 import { TORN_END, unlessTorn } from './torn-log.ts';
 

@@ -2,8 +2,8 @@
  * Finds where the replay of a relay log can start. After a reconnect during a transaction, a file begins with the rest of it.
  * mariadb-binlog prints that rest whatever its start position is, and drops a statement that is split.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { readRange } from '../../../base/src/files.ts';
+import { OperationError } from '@holdfast/base';
+import { readRange } from '@holdfast/base/files';
 
 export interface RelayStart {
   readonly files: readonly string[];

@@ -2,11 +2,9 @@
  * Ends the connections that keep a replica from applying, such as a reader that has left its transaction open before a migration. Any
  * replica may have to take over or become the standby, and it has to apply its backlog first.
  */
-import { messageOf } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { messageOf, sleep, type Log } from '@holdfast/base';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { killConnections } from '../cluster/connections.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { lockHolders, type LockHolder } from './lock-holders.ts';
 
 /** All values are in ms. */

@@ -8,11 +8,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
+import { messageOf, OperationError, type Log } from '@holdfast/base';
+import { startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { unlessTorn } from '../recovery/torn-log.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 import { transactionsIn, errantTail, type GtidComparison } from './errant-transactions.ts';
 
 /** The interval between scans of the folder, in ms. */

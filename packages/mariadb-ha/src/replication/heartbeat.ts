@@ -2,12 +2,12 @@
  * The primary writes heartbeat rows continuously. An acknowledged row proves that the standby has everything before it,
  * and counts as a lease renewal. An unreachable lease store therefore causes no failover by itself.
  */
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
-import { BEAT, HEARTBEAT_TABLE } from '../../../mariadb/src/accounts.ts';
+import { sleep, untilTick } from '@holdfast/base';
+import { BEAT, HEARTBEAT_TABLE } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 const INTERVAL = 200;
 const REST_INTERVAL = 500;

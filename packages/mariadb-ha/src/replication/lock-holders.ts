@@ -2,9 +2,8 @@
  * Finds the connections whose locks a replica's applier threads wait for. MariaDB says who holds a metadata lock, but not which one a
  * thread waits for. A waiting request keeps later ones out, though, so a request of our own that fails at once reveals the table.
  */
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber, refusalNumber } from '../../../mariadb/src/server-error.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { errorNumber, quotedName, refusalNumber } from '@holdfast/mariadb';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 
 export interface LockHolder {
   readonly id: number;

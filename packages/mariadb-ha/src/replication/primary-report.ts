@@ -1,5 +1,5 @@
 /** Keeps the primary's position, the standby's lag and the timeouts up to date in the lease. */
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';

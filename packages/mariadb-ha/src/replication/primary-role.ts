@@ -2,8 +2,8 @@
  * The primary's role: it chooses the standby, which is the one replica that acknowledges its writes, and performs
  * switchovers.
  */
-import { sleep } from '../../../base/src/sleep.ts';
-import { replicaUser } from '../../../mariadb/src/accounts.ts';
+import { sleep } from '@holdfast/base';
+import { replicaUser } from '@holdfast/mariadb';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import type { FinishingReads } from '../cluster/finishing-reads.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';

@@ -1,9 +1,9 @@
 /** The replica's role: it replicates from the upstream that the lease assigns, and detects when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../../base/src/errors.ts';
-import { quoted } from '../../../base/src/quoted-text.ts';
+import { messageOf } from '@holdfast/base';
+import { quoted } from '@holdfast/base/text';
+import { tolerateMemoryTable } from '@holdfast/mariadb/tables';
 import type { DataReport } from '../recovery/data-report.ts';
-import { tolerateMemoryTable } from '../../../mariadb/src/tables/memory-tables.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';
 import type { ReplicationDependencies } from './dependencies.ts';

@@ -6,8 +6,7 @@
  *   with the other members' data.
  */
 import { randomUUID } from 'node:crypto';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { messageOf, sleep, untilTick } from '@holdfast/base';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
 import { CloneRole } from './clone-role.ts';

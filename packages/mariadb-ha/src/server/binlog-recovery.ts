@@ -5,9 +5,8 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readRange } from '../../../base/src/files.ts';
-import { startTool, ToolFailure, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
-import { offlineServer } from '../../../mariadb/src/server/offline-server.ts';
+import { readRange } from '@holdfast/base/files';
+import { offlineServer, startTool, ToolFailure, type ToolEnvironment } from '@holdfast/mariadb/server';
 import type { ReplicationOptions } from './server-config.ts';
 
 /** The base name of the binary log. See `replicationLines`. */

@@ -1,11 +1,15 @@
 /** Runs MariaDB as a child of the agent. The kernel kills it when the agent exits for any reason. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { OperationError } from '../../../base/src/errors.ts';
+import { failuresAfter, OperationError } from '@holdfast/base';
+import {
+  diagnose,
+  isRunning,
+  type ServerCommand,
+  type ServerProcess,
+  type ServerRun,
+} from '@holdfast/mariadb/server';
 import { corruptionIn } from '../recovery/corruption.ts';
-import { diagnose } from '../../../mariadb/src/server/diagnosis.ts';
-import { isRunning, type ServerCommand, type ServerRun, type ServerProcess } from '../../../mariadb/src/server/server-process.ts';
-import { failuresAfter } from '../../../base/src/backoff.ts';
 
 export interface ChildServerDependencies {
   readonly searchPath: string;

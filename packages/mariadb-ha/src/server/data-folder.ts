@@ -8,11 +8,10 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { syncFolder, syncTree } from '../../../base/src/files.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
-import { installedZones } from '../../../mariadb/src/time-zones/installed-zones.ts';
-import { timeZoneTables } from '../../../mariadb/src/time-zones/zone-tables.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { syncFolder, syncTree } from '@holdfast/base/files';
+import { requireProgram } from '@holdfast/base/processes';
+import { installedZones, timeZoneTables } from '@holdfast/mariadb/server';
 
 export interface DataFolderOptions {
   /** The data directory. Nothing happens if it exists and is not empty. */

@@ -6,15 +6,15 @@ import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import { readIfThere } from '../../../base/src/files.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { isRunning, type ServerProcess } from '@holdfast/mariadb/server';
 import { storedData, writeStamp, type DataStamp } from './data-stamp.ts';
 import { pendingRestore } from '../backup/restored-data.ts';
 import { binlogToPurgeTo } from '../storage/disk-watch.ts';
 import { historyFile } from '../cluster/agent-server.ts';
 import { serverPaths } from './server-config.ts';
 import { mismatchProblem, nextStamp, singleMismatch } from './data-record.ts';
-import { isRunning, type ServerProcess } from '../../../mariadb/src/server/server-process.ts';
 import type { ServerState } from './server-state.ts';
 
 /** The interval at which `poll` must be called. */

@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readIfThere, writeJson } from '../../../base/src/files.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
 import { serverPaths } from './server-config.ts';
 
 export const stampSchema = z.object({

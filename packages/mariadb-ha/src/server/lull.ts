@@ -4,7 +4,7 @@
  * lost one costs time and nothing else.
  */
 import { watch } from 'node:fs';
-import { untilTick } from '../../../base/src/sleep.ts';
+import { untilTick } from '@holdfast/base';
 
 /** The interval of every poll during a lull, in ms. */
 const LULL_INTERVAL = 6_000;

@@ -3,10 +3,15 @@
  * runs it when it reads the file, and a cluster in a Job with the desired image.
  */
 import { tmpdir } from 'node:os';
-import { requireProgram } from '../../../base/src/programs.ts';
-import { checkSettings, type SettingsCheck } from '../../../mariadb/src/settings/check-settings.ts';
-import { pathForVersion } from '../../../mariadb/src/server/installed-series.ts';
-import { checkSeries, compareSeries, programVersion, type ServerVersion } from '../../../mariadb/src/server/server-version.ts';
+import { requireProgram } from '@holdfast/base/processes';
+import {
+  checkSeries,
+  compareSeries,
+  pathForVersion,
+  programVersion,
+  type ServerVersion,
+} from '@holdfast/mariadb/server';
+import { checkSettings, type SettingsCheck } from '@holdfast/mariadb/settings';
 import { requireUpgradeTool } from './upgrade-data.ts';
 
 export interface Preflight extends SettingsCheck {

@@ -1,33 +1,43 @@
 /** Prepares a server's start: initializes or upgrades its data, and writes its option and account files. */
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { replaceFile } from '../../../base/src/files.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
-import { serverLimits } from '../../../mariadb/src/account-limits.ts';
-import { accountsSql, anyHost, localHosts, type AccountHosts, type DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
+import { replaceFile } from '@holdfast/base/files';
+import { requireProgram } from '@holdfast/base/processes';
+import {
+  accountsSql,
+  anyHost,
+  localHosts,
+  makeGroupCertificate,
+  serverLimits,
+  SYNC_TABLE_PRIVILEGES,
+  tablePrivilegesSql,
+  type AccountHosts,
+  type DatabaseAccounts,
+} from '@holdfast/mariadb';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import {
+  claimData,
+  compareSeries,
+  presentRedoLog,
+  programVersion,
+  redoLogSize,
+  selectSeries,
+  type ServerCommand,
+  type ServerVersion,
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
+import { givenSettingsFile, globalVariables, initFileSql, restartSettings } from '@holdfast/mariadb/settings';
+import { erasureSql } from '@holdfast/mariadb/tables';
+import { proxyRoutinesSql } from '@holdfast/sql-proxy/routing';
 import { continueSequence, noteUnloggedStart } from '../backup/binlog-files.ts';
-import { makeGroupCertificate } from '../../../mariadb/src/group-certificate.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from './data-folder.ts';
-import { erasureSql } from '../../../mariadb/src/erasure.ts';
 import { serverPaths, serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
-import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../../../mariadb/src/table-privileges.ts';
-import type { ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
 import { recordGap } from '../recovery/find-gap.ts';
 import { recoverWithBinlog } from './binlog-recovery.ts';
-import type { ServerCommand } from '../../../mariadb/src/server/server-process.ts';
-import { selectSeries } from '../../../mariadb/src/server/installed-series.ts';
-import { claimData, compareSeries, programVersion, type ServerVersion } from '../../../mariadb/src/server/server-version.ts';
-import { globalVariables } from '../../../mariadb/src/settings/default-settings.ts';
-import { givenSettingsFile } from '../../../mariadb/src/settings/live-settings.ts';
-import { restartSettings } from '../../../mariadb/src/settings/restart-settings.ts';
-import { initFileSql } from '../../../mariadb/src/settings/setting-syntax.ts';
-import { presentRedoLog, redoLogSize } from '../../../mariadb/src/server/redo-log.ts';
 import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
-import { proxyRoutinesSql } from '../../../sql-proxy/src/moving/routines.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { serverConfig } from './server-config.ts';
 
 const options = {

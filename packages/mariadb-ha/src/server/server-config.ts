@@ -5,19 +5,16 @@
  */
 
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { GROUP_CERTIFICATE } from '../../../mariadb/src/group-certificate.ts';
+import { UserError } from '@holdfast/base';
+import { GROUP_CERTIFICATE } from '@holdfast/mariadb';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { quotedOption, SMALLEST_REDO_LOG } from '@holdfast/mariadb/server';
+import { MAX_CONNECTIONS, optionLines, restartSettings, SQL_MODE } from '@holdfast/mariadb/settings';
+import { ENFORCE_INNODB, EXEMPT_SERVICES } from '@holdfast/mariadb/tables';
 import { galeraLines, type GaleraOptions } from '../galera/options.ts';
-import { quotedOption } from '../../../mariadb/src/server/option-file.ts';
 import { binlogFileSize } from '../storage/binlog-retention.ts';
 import { gcacheSize } from '../storage/gcache.ts';
-import { SMALLEST_REDO_LOG } from '../../../mariadb/src/server/redo-log.ts';
-import { MAX_CONNECTIONS, SQL_MODE } from '../../../mariadb/src/settings/default-settings.ts';
-import { restartSettings } from '../../../mariadb/src/settings/restart-settings.ts';
-import { optionLines } from '../../../mariadb/src/settings/setting-syntax.ts';
 import { FENCE } from '../site/fence.ts';
-import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../../../mariadb/src/tables/enforce-innodb.ts';
 
 export interface ServerPaths {
   /** The data directory, created by `initialiseDataFolder`. */

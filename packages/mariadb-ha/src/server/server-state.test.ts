@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../../base/src/backoff.ts';
-import type { ServerRun } from '../../../mariadb/src/server/server-process.ts';
+import { failuresAfter } from '@holdfast/base';
+import { RESTART_BACKOFF, STABLE_AFTER } from '@holdfast/base/testing';
+import type { ServerRun } from '@holdfast/mariadb/server';
 import { serverState, type ServerState } from './server-state.ts';
 
 test('a running server has the state of its last probe, and is never due for a start', () => {

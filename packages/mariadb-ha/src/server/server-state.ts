@@ -1,6 +1,6 @@
 /** Derives a server's state, and whether it should be started, from its most recent run. Pure. */
-import { restartsIn, stateAfterEnd } from '../../../base/src/backoff.ts';
-import type { ServerRun } from '../../../mariadb/src/server/server-process.ts';
+import { restartsIn, stateAfterEnd } from '@holdfast/base';
+import type { ServerRun } from '@holdfast/mariadb/server';
 
 /**
  * The states other than `ready` are:

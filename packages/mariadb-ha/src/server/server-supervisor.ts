@@ -5,26 +5,45 @@
 import { mkdir } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { createConnection } from 'mysql2/promise';
-import type { DatabaseSettings } from '../../../mariadb/src/settings/setting-notation.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { NotListening } from '../../../base/src/liveness/hang-watch.ts';
-import { probeGreeting } from '../../../base/src/liveness/probes.ts';
-import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../../../mariadb/src/accounts.ts';
-import { skipCausalReads } from '../../../mariadb/src/causal-reads.ts';
-import { connectionOptions, connectionUrl } from '../../../mariadb/src/connection-url.ts';
-import { probeDatabase, type ConnectionUse, type DatabaseProbeResult } from '../../../mariadb/src/probe.ts';
-import { givenSettingsFile, LiveSettings } from '../../../mariadb/src/settings/live-settings.ts';
-import { queryLogFiles, QueryLogs } from '../../../mariadb/src/settings/query-logs.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
-import { dynamicSettings } from '../../../mariadb/src/settings/restart-settings.ts';
-import type { Query } from '../../../mariadb/src/settings/set-variables.ts';
-import { SYNC_TABLE_PRIVILEGES } from '../../../mariadb/src/table-privileges.ts';
+import { defined, messageOf, sleep } from '@holdfast/base';
+import { NotListening, probeGreeting } from '@holdfast/base/liveness';
+import {
+  accountsChangeSql,
+  adoptAccountsSql,
+  connectionOptions,
+  connectionUrl,
+  errorNumber,
+  probeDatabase,
+  skipCausalReads,
+  SYNC_TABLE_PRIVILEGES,
+  timedQuery,
+  type ConnectionUse,
+  type DatabaseAccounts,
+  type DatabaseProbeResult,
+} from '@holdfast/mariadb';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import {
+  connectionWarning,
+  countByUserFrom,
+  IS_FULL,
+  isRunning,
+  knownCause,
+  LockWatch,
+  OWN_SESSION,
+  ToolFailure,
+  type ServerProcess,
+  type ServerRun,
+  type ServerVersion,
+} from '@holdfast/mariadb/server';
+import {
+  dynamicSettings,
+  givenSettingsFile,
+  LiveSettings,
+  queryLogFiles,
+  QueryLogs,
+  type Query,
+} from '@holdfast/mariadb/settings';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
-import { timedQuery } from '../../../mariadb/src/timed-query.ts';
-import { connectionWarning, countByUserFrom, IS_FULL } from '../../../mariadb/src/server/connection-warning.ts';
-import { knownCause } from '../../../mariadb/src/server/diagnosis.ts';
 import {
   hostsOf,
   limitedAccounts,
@@ -36,14 +55,9 @@ import {
   type ServerLocation,
 } from './prepare-server.ts';
 import { serverPaths } from './server-config.ts';
-import { isRunning, type ServerProcess, type ServerRun } from '../../../mariadb/src/server/server-process.ts';
-import { OWN_SESSION } from '../../../mariadb/src/server/server-session.ts';
 import { serverState, type ServerState } from './server-state.ts';
-import type { ServerVersion } from '../../../mariadb/src/server/server-version.ts';
 import { usualPause, type PollPause } from './lull.ts';
 import { ServerWatch } from './server-watch.ts';
-import { ToolFailure } from '../../../mariadb/src/server/tools.ts';
-import { LockWatch } from '../../../mariadb/src/server/lock-watch.ts';
 import { RUNS_EVENTS } from '../events/event-hold.ts';
 import { fencedSchedulerSql } from '../site/fence.ts';
 

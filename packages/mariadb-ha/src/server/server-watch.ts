@@ -1,6 +1,6 @@
 /** Probes a server: frequently until it first responds, and then every second. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { usualPause, type PollPause } from './lull.ts';
 import type { ServerState } from './server-state.ts';
 

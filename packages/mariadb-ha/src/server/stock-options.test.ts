@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { namesLike } from '../../../mariadb/src/settings/setting-notation.ts';
-import { globalVariables } from '../../../mariadb/src/settings/default-settings.ts';
+import { namesLike } from '@holdfast/mariadb/options';
+import { globalVariables } from '@holdfast/mariadb/settings';
 import { serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { formerDefaults } from './upgrade-data.ts';
 

@@ -5,17 +5,18 @@
 import { createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { syncTree, writeFileSafely } from '../../../base/src/files.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { syncTree, writeFileSafely } from '@holdfast/base/files';
 import {
   compareSeries,
   dataVersion,
   programVersion,
   seriesOf,
+  startTool,
+  withTemporaryServer,
   type ServerVersion,
-} from '../../../mariadb/src/server/server-version.ts';
-import { withTemporaryServer } from '../../../mariadb/src/server/temporary-server.ts';
-import { startTool, type ToolEnvironment } from '../../../mariadb/src/server/tools.ts';
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
 
 const TOOL = 'mariadb-upgrade';
 /** This file is in the data directory from the start of an upgrade until its server has shut down cleanly. */

@@ -2,12 +2,11 @@
  * Keeps the application from writing to a server whose site is not known to be the primary one. `read_only` already belongs to the
  * failover, so this uses `init_connect`, from which the administrator and the replicas are exempt.
  */
-import { hexText, replicaUser, migratorUser, heartbeatUser, adminUser } from '../../../mariadb/src/accounts.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { adminUser, heartbeatUser, hexText, migratorUser, replicaUser } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb/server';
+import { EXEMPT_SERVICES } from '@holdfast/mariadb/tables';
 import { processList, killConnections, connectionsOf } from '../cluster/connections.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { EXEMPT_SERVICES } from '../../../mariadb/src/tables/enforce-innodb.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 

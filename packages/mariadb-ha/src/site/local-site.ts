@@ -1,5 +1,9 @@
 /** The `SiteServer` of a server whose files and socket are at hand. */
 import pLimit from 'p-limit';
+import { OperationError } from '@holdfast/base';
+import { errorNumber, quotedName, retryWhilePaused, type Account } from '@holdfast/mariadb';
+import { ServerSession } from '@holdfast/mariadb/server';
+import { holdTable } from '@holdfast/mariadb/tables';
 import {
   POSITION_TABLE,
   createPositionSql,
@@ -8,17 +12,11 @@ import {
   isFenced,
   SERVER_ERROR,
 } from './fence.ts';
-import { OperationError } from '../../../base/src/errors.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from '../backup/backup-server.ts';
-import { type Account, quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
 import type { Readable } from 'node:stream';
-import { retryWhilePaused } from '../../../mariadb/src/paused-donor.ts';
 import { join } from 'node:path';
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { keepLocal, readEvents, reloadEvent, writeStatus } from '../events/event-sql.ts';
-import { holdTable } from '../../../mariadb/src/migration-hold.ts';
 import { readEventHold } from '../events/event-hold.ts';
 
 /** Rows of a table without a key can take this many ms to find. */

@@ -4,7 +4,19 @@
  * the position says that it is uncertain.
  */
 import { join } from 'node:path';
-import { type Account, hexText } from '../../../mariadb/src/accounts.ts';
+import { OperationError } from '@holdfast/base';
+import { hexText, retryWhilePaused, type Account } from '@holdfast/mariadb';
+import {
+  DIES_WITH_PARENT,
+  OWN_SESSION,
+  startTool,
+  ToolFailure,
+  withLogin,
+  type ServerSession,
+  type Tool,
+  type ToolEnvironment,
+} from '@holdfast/mariadb/server';
+import { MINIMAL_IMAGE, TOLERATE_MEMORY_TABLES } from '@holdfast/mariadb/tables';
 import { writeFile, rm } from 'node:fs/promises';
 import {
   rowEvents,
@@ -14,23 +26,10 @@ import {
   erasuresOf,
   EventSplitter,
 } from '../backup/binlog-events.ts';
-import { type ServerSession, OWN_SESSION } from '../../../mariadb/src/server/server-session.ts';
-import {
-  type Tool,
-  type ToolEnvironment,
-  DIES_WITH_PARENT,
-  startTool,
-  ToolFailure,
-  withLogin,
-} from '../../../mariadb/src/server/tools.ts';
 import { UNCERTAIN, POSITION_TABLE } from './fence.ts';
 import { randomUUID } from 'node:crypto';
-import { TOLERATE_MEMORY_TABLES } from '../../../mariadb/src/tables/memory-tables.ts';
 import type { ApplyRequest } from '../backup/backup-server.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { MINIMAL_IMAGE } from '../../../mariadb/src/erasure.ts';
 import { pipeline } from 'node:stream/promises';
-import { retryWhilePaused } from '../../../mariadb/src/paused-donor.ts';
 import { LENIENT_SESSION } from '../backup/replay-settings.ts';
 
 export interface ApplyTarget extends ToolEnvironment {

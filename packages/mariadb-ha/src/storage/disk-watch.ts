@@ -1,8 +1,7 @@
 /** Keeps a member's binary logs within their share of the volume, and warns if the volume still fills up. */
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { messageOf } from '../../../base/src/errors.ts';
-import { sleep, untilTick } from '../../../base/src/sleep.ts';
+import { messageOf, sleep, untilTick } from '@holdfast/base';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import { volumeOf } from '../server/volume.ts';
 import { serverPaths } from '../server/server-config.ts';

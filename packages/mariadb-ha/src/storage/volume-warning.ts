@@ -1,4 +1,4 @@
-import { volumeProblem, type VolumeUsage } from '../../../mariadb/src/server/diagnosis.ts';
+import { volumeProblem, type VolumeUsage } from '@holdfast/mariadb/server';
 
 const WARN_AT_PERCENT = 80;
 /** A volume that may grow does so before there is anything to warn of. */

@@ -2,17 +2,22 @@
  * Watches the tables of a member's server. It warns about unsafe tables, and holds back a topology change that they
  * rule out.
  */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import { hexText, quotedName } from '@holdfast/mariadb';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { ServerSession } from '@holdfast/mariadb/server';
+import {
+  changeRefusal,
+  tablesIn,
+  tablesQuery,
+  tableWarnings,
+  tolerateMemoryTables,
+  type TableFacts,
+} from '@holdfast/mariadb/tables';
 import { usualPause, type PollPause } from '../server/lull.ts';
-import { hexText, quotedName } from '../../../mariadb/src/accounts.ts';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import type { MemberState } from '../cluster/member.ts';
 import { serverPaths } from '../server/server-config.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { tolerateMemoryTables } from '../../../mariadb/src/tables/memory-tables.ts';
-import { tablesIn, tablesQuery } from '../../../mariadb/src/tables/read-tables.ts';
-import { changeRefusal, tableWarnings, type TableFacts } from '../../../mariadb/src/tables/table-safety.ts';
 import { tablesFingerprint } from './tables-fingerprint.ts';
 
 export interface TableWatchDependencies extends MaintenanceDependencies {

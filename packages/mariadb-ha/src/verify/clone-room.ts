@@ -1,9 +1,9 @@
 /** A repair fetches its clone beside a running server, which could not write any more if the clone filled the volume. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError } from '../../../base/src/errors.ts';
-import { megabytes } from '../../../base/src/format.ts';
-import { volumeProblem, type VolumeUsage } from '../../../mariadb/src/server/diagnosis.ts';
+import { OperationError } from '@holdfast/base';
+import { megabytes } from '@holdfast/base/text';
+import { volumeProblem, type VolumeUsage } from '@holdfast/mariadb/server';
 
 /** A clone has none of these logs. */
 const NOT_CLONED = /^((binlog|relay)\.\d+|galera\.cache|gcache\.page\.\d+|ib_logfile0)$/;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { VirtualTime } from '../../../testing/src/virtual-time.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import { VirtualTime } from '@holdfast/testing/virtual-time';
 import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
 import { Comparer, type ComparerDependencies } from './comparer.ts';
 import { unverifiedFiles, type Lineage } from './lineage.ts';

@@ -3,13 +3,12 @@
  * that are due, publishes the result in the lease, and tells a switchover whether its target has the primary's values.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { DRILL_SCHEMA, hexText } from '../../../mariadb/src/accounts.ts';
+import { messageOf, type Log } from '@holdfast/base';
+import { DRILL_SCHEMA, hexText, lockName } from '@holdfast/mariadb';
+import type { Queryable } from '@holdfast/mariadb/compare';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
-import { lockName } from '../../../mariadb/src/lock-name.ts';
 import { NO_COMPARISON, type ComparisonRecord } from './comparison-record.ts';
 import type { ComparisonState } from './comparison-state.ts';
 import { progressText } from './comparison-text.ts';
@@ -19,7 +18,6 @@ import { RepairOrders } from './repair-orders.ts';
 import { Survey, type SurveyDependencies } from './survey.ts';
 import type { ComparisonDependencies } from './table-comparison.ts';
 import { usualPause, type PollPause } from '../server/lull.ts';
-import type { Queryable } from '../../../mariadb/src/compare/read-objects.ts';
 
 /** All values are in ms. */
 const TIMING = {

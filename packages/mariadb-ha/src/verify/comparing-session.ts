@@ -1,9 +1,9 @@
 /** A session for comparisons. It can reserve its connection, holds nothing open while it is idle, and gives way to schema changes. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
+import { isFatal } from '@holdfast/mariadb';
+import { COMPARING_SESSION } from '@holdfast/mariadb/compare';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 import { processList } from '../cluster/connections.ts';
-import { COMPARING_SESSION } from '../../../mariadb/src/compare/checksums.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -3,7 +3,7 @@
  * other members, the controller and the commands read it. Pure.
  */
 import * as z from 'zod';
-import { nonEmpty, defined } from '../../../base/src/defined.ts';
+import { defined, nonEmpty } from '@holdfast/base';
 import {
   differenceSchema,
   progressSchema,

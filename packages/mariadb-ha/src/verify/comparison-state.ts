@@ -1,5 +1,5 @@
 /** What the parts of a primary's comparison share. It lasts as long as that member is the primary. */
-import type { Log } from '../../../base/src/log.ts';
+import type { Log } from '@holdfast/base';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { ComparisonRecord } from './comparison-record.ts';
 import type { Survey } from './survey.ts';

@@ -1,6 +1,5 @@
 /** Puts the comparison of the servers into words, for the status, the commands and the log. Pure. */
-import { counted, listed, printable, timeText } from '../../../base/src/format.ts';
-import { unquoted } from '../../../base/src/quoted-text.ts';
+import { counted, listed, printable, timeText, unquoted } from '@holdfast/base/text';
 import type { ComparisonProgress, ComparisonStatus, Difference } from './comparison-status.ts';
 
 /** @param hasKeys keys are the application's data, so the log has none */

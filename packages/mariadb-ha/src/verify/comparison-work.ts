@@ -2,11 +2,10 @@
  * Chooses the next range to compare, and records the results. Tables that a schema change has touched come first, and a comparison
  * of all tables continues in between.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { adminUser, heartbeatUser } from '../../../mariadb/src/accounts.ts';
-import { differingObjects } from '../../../mariadb/src/compare/read-objects.ts';
-import { hasLocalRows } from '../../../mariadb/src/tables/table-safety.ts';
+import { OperationError, sleep } from '@holdfast/base';
+import { adminUser, heartbeatUser, quotingMessageOf } from '@holdfast/mariadb';
+import { differingObjects } from '@holdfast/mariadb/compare';
+import { hasLocalRows } from '@holdfast/mariadb/tables';
 import type { FoundDifference } from './comparison-record.ts';
 import { basisOf, type ComparisonState } from './comparison-state.ts';
 import type { Difference } from './comparison-status.ts';
@@ -16,7 +15,6 @@ import { nameOf, type Ask, type FiledTable } from './questions.ts';
 import { withDifferences, withRunFinished, withSkipped } from './record-changes.ts';
 import { TableComparison, type ComparisonDependencies, type TableResult } from './table-comparison.ts';
 import type { Marks } from './table-marks.ts';
-import { quotingMessageOf } from '../../../mariadb/src/server-error.ts';
 
 /** An object differs only if neither server's definition changes in this many readings, this many ms apart. */
 const READINGS = 3;

@@ -1,8 +1,6 @@
 /** A member's part in the comparison of the servers: it answers the primary, and does the comparing while it is the primary itself. */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { OperationError, sleep, type Log } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';

@@ -2,23 +2,26 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import * as z from 'zod';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { OperationError } from '../../../base/src/errors.ts';
-import { readIfThere, writeFileSafely } from '../../../base/src/files.ts';
-import { DRILL_SCHEMA, hexText } from '../../../mariadb/src/accounts.ts';
-import { checksumOf, type Checksum } from '../../../mariadb/src/compare/checksums.ts';
-import { qualifiedName, type ComparedTable, type TableName } from '../../../mariadb/src/compare/compared-table.ts';
+import { OperationError } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { DRILL_SCHEMA, errorNumber, hexText } from '@holdfast/mariadb';
 import {
+  checksumOf,
   describeTable,
   listTables,
   objectDefinitions,
+  qualifiedName,
   tableDefinition,
+  whyServerDependent,
+  type Checksum,
+  type Circumstances,
+  type ComparedTable,
   type Queryable,
-} from '../../../mariadb/src/compare/read-objects.ts';
-import { whyServerDependent, type Circumstances } from '../../../mariadb/src/compare/server-dependent.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+  type TableName,
+} from '@holdfast/mariadb/compare';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { serverPaths } from '../server/server-config.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 import { ComparingSession } from './comparing-session.ts';
 import { inherited, type Lineage } from './lineage.ts';
 import { nameOf, type Ask, type FiledTable, type Question, type RepairOutcome } from './questions.ts';

@@ -3,8 +3,7 @@
  * restart, and a failed clone changes nothing.
  */
 import { rm } from 'node:fs/promises';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import type { Log } from '../../../base/src/log.ts';
+import { messageOf, OperationError, type Log } from '@holdfast/base';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { RepairOutcome } from './questions.ts';
 

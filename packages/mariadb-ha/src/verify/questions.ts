@@ -1,8 +1,8 @@
 /** What the primary's agent asks of each server's copy of the data, its own included. No question contains SQL. */
 import * as z from 'zod';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import type { Checksum } from '../../../mariadb/src/compare/checksums.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { errorNumber } from '@holdfast/mariadb';
+import type { Checksum } from '@holdfast/mariadb/compare';
 import type { Lineage } from './lineage.ts';
 import type { Marks } from './table-marks.ts';
 

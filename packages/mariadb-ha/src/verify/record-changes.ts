@@ -1,6 +1,6 @@
 /** Decides how the primary's record of the comparison changes, and when all tables are compared. Pure. */
 import { Cron } from 'croner';
-import { listed } from '../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
 import type { ComparisonRecord, FoundDifference, VerifyRequest } from './comparison-record.ts';
 import type { SkippedTable } from './comparison-status.ts';
 

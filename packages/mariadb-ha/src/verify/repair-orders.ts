@@ -1,6 +1,6 @@
 /** Has the differing servers clone the primary, one at a time. The standby goes last, once another server has replaced it. */
 import { randomUUID } from 'node:crypto';
-import { restartDelay } from '../../../base/src/backoff.ts';
+import { restartDelay } from '@holdfast/base';
 import { mayDiffer, type ComparisonRecord } from './comparison-record.ts';
 import { basisOf, type ComparisonState } from './comparison-state.ts';
 import { withRepaired, withRepairGivenUp } from './record-changes.ts';

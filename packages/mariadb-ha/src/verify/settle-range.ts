@@ -2,9 +2,8 @@
  * Decides whether a range whose checksums did not match really differs, or was only written to in between. The primary holds
  * the range still with a shared lock, until the other server has applied all of its writes.
  */
-import { abortable } from '../../../base/src/abortable.ts';
-import { checksumOf, isSameChecksum } from '../../../mariadb/src/compare/checksums.ts';
-import { qualifiedName, type ComparedTable } from '../../../mariadb/src/compare/compared-table.ts';
+import { abortable } from '@holdfast/base';
+import { checksumOf, isSameChecksum, qualifiedName, type ComparedTable } from '@holdfast/mariadb/compare';
 import type { ComparingSession } from './comparing-session.ts';
 import type { OwnCopy } from './own-copy.ts';
 import type { Ask, Question } from './questions.ts';

@@ -1,6 +1,6 @@
 /** The primary's view of which tables each server has, and which of them have yet to be compared. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { MemberState } from '../cluster/member.ts';
 import {
   areAlike,

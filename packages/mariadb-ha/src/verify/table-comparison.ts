@@ -2,19 +2,23 @@
  * Compares one table of the primary with other servers, one range at a time and without locks. A range that does not match is cut
  * into smaller ones, and only a single row that still does not match is locked. See settle-range.ts.
  */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { firstRange, isSameChecksum, type Checksum } from '../../../mariadb/src/compare/checksums.ts';
-import type { ComparedTable } from '../../../mariadb/src/compare/compared-table.ts';
-import { describeRange, type KeyRange } from '../../../mariadb/src/compare/key-range.ts';
+import { defined, messageOf, OperationError } from '@holdfast/base';
+import { quotingMessageOf } from '@holdfast/mariadb';
+import {
+  describeRange,
+  firstRange,
+  isSameChecksum,
+  type Checksum,
+  type ComparedTable,
+  type KeyRange,
+} from '@holdfast/mariadb/compare';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import type { ComparingSession } from './comparing-session.ts';
 import type { Difference } from './comparison-status.ts';
 import type { OwnCopy } from './own-copy.ts';
 import { nameOf, type Ask, type FiledTable, type Question } from './questions.ts';
 import { settleUnderRowLocks, settleUnderTableLock } from './settle-range.ts';
 import { isBroken, whySkipped } from './table-errors.ts';
-import { quotingMessageOf } from '../../../mariadb/src/server-error.ts';
 
 /**
  * Ranges are sized to take the primary this many ms, which is also how long a schema change may have to wait for one. The other

@@ -1,7 +1,7 @@
 /** Decides which tables are compared, and what an error says about a table. Pure. */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import type { ListedTable } from '../../../mariadb/src/compare/compared-table.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber } from '@holdfast/mariadb';
+import type { ListedTable } from '@holdfast/mariadb/compare';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 
 export const NO_SUCH_TABLE = 1146;
 

@@ -8,8 +8,8 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { isMissing } from '../../../base/src/files.ts';
+import { shortDigest } from '@holdfast/base';
+import { isMissing } from '@holdfast/base/files';
 
 /** The mark of each table, by its file, such as `shop/orders`. */
 export type Marks = Readonly<Record<string, string>>;

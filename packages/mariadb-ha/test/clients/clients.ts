@@ -2,10 +2,10 @@
  * Clients of the write address. Like an application's, they go through the proxy and open a new connection each time.
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { until } from '../../../testing/src/command.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
 import type { Change, History, Look } from './history.ts';
-import { LoadLoop } from '../../../testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 const READERS = 3;
 const ACCOUNTS = 5;

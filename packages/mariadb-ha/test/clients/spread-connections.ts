@@ -1,7 +1,7 @@
 /** Connections through the proxy to each member of a Galera cluster. */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
-import { until } from '../../../testing/src/command.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
 
 export async function valueOf(connection: Connection, sql: string): Promise<unknown> {
   const [[row = {}]] = await connection.query<RowDataPacket[]>(sql);

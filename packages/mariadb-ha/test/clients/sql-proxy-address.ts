@@ -1,10 +1,8 @@
 /** Runs an SQL proxy in the test's process, in front of a test's servers. */
-import { passwordHashes } from '../../../sql-proxy/src/protocol/handshake.ts';
-import { remoteNews } from '../../../sql-proxy/src/routing/remote-news.ts';
-import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
-import { SqlProxy } from '../../../sql-proxy/src/sql-proxy.ts';
-import { HOST } from '../../../router/test/haproxy.ts';
-import { keepLog } from '../../../testing/src/kept-logs.ts';
+import { passwordHashes, SqlProxy } from '@holdfast/sql-proxy';
+import { remoteNews, Routes } from '@holdfast/sql-proxy/routing';
+import { HOST } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
 import type { ReplicatedDatabase } from '../replicated.ts';
 
 const PRIMARY_WAIT = 30_000;

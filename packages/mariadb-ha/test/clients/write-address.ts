@@ -5,9 +5,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { writeProxyFiles } from '../../src/cluster/proxy-files.ts';
-import { freePort } from '../../../testing/src/free-port.ts';
-import { haproxyBinary, HOST } from '../../../router/test/haproxy.ts';
-import { keepLog } from '../../../testing/src/kept-logs.ts';
+import { freePort } from '@holdfast/testing/free-port';
+import { haproxyBinary, HOST } from '@holdfast/router/testing/haproxy';
+import { keepLog } from '@holdfast/testing/kept-logs';
 import { SlowNetwork } from '../slow-network.ts';
 import type { ReplicatedDatabase } from '../replicated.ts';
 

@@ -4,9 +4,9 @@
  * change must complete on all members without an operator.
  */
 import assert from 'node:assert/strict';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { VirtualTime } from '../../../testing/src/virtual-time.ts';
-import { randomFrom, type Random } from '../../../testing/src/random.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import { VirtualTime } from '@holdfast/testing/virtual-time';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { ChangingAgent, restoredData, type ChangingContext, type ClusterWithData } from './changing-agent.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedClients } from './simulated-clients.ts';

@@ -1,5 +1,5 @@
 /** An agent that runs the real lifecycle of a member, and so changes between replication and Galera and follows restores. */
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { MemberLifecycle } from '../../src/agent/member-lifecycle.ts';
 import type { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import type { MemberDependencies } from '../../src/cluster/member-dependencies.ts';

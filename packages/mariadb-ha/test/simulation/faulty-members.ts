@@ -1,10 +1,9 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
+import { NewsFeed, Routes } from '@holdfast/sql-proxy/routing';
+import type { News } from '@holdfast/sql-proxy/testing';
 import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { LeaseChange } from '../../src/cluster/lease.ts';
-import { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
-import type { News } from '../../../sql-proxy/src/routing/news.ts';
-import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
 import { ReplicaFlushing } from '../../src/replication/replica-flushing.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { ChangingAgent } from './changing-agent.ts';

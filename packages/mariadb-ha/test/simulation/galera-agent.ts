@@ -1,12 +1,12 @@
 /** A Galera member's agent, with the real decision code and simulated surroundings. */
+import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../../src/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
 import { GaleraMember } from '../../src/galera/galera-member.ts';
 import type { GaleraServer } from '../../src/galera/galera-server.ts';
 import { GALERA } from '../../src/recovery/data-report.ts';
-import type { ServerRow, ServerSession } from '../../../mariadb/src/server/server-session.ts';
-import { SimulatedProcess } from '../../../testing/src/virtual-time.ts';
+import { SimulatedProcess } from '@holdfast/testing/virtual-time';
 import type { PowerCutParts } from './power-cut.ts';
 import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
 import { SimulatedNews } from './simulated-news.ts';

@@ -3,8 +3,8 @@
  * never need an operator. At the end the writer's volume comes back older, and then it must rather stop than lose a write.
  */
 import { needsOperator } from '../../src/recovery/data-report.ts';
-import { VirtualTime } from '../../../testing/src/virtual-time.ts';
-import { randomFrom } from '../../../testing/src/random.ts';
+import { VirtualTime } from '@holdfast/testing/virtual-time';
+import { randomFrom } from '@holdfast/testing/random';
 import { GaleraAgent, type GaleraSurroundings } from './galera-agent.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedGalera } from './simulated-galera.ts';

@@ -1,6 +1,6 @@
 /** Kills all members of a simulated database, one after another. The first may be back before the last dies. */
-import type { VirtualTime } from '../../../testing/src/virtual-time.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { VirtualTime } from '@holdfast/testing/virtual-time';
+import type { Random } from '@holdfast/testing/random';
 import type { SimulatedLease } from './simulated-lease.ts';
 
 /** The longest pauses between two kills, in ms. */

@@ -1,25 +1,20 @@
 /** A member's agent, with the real decision code and simulated surroundings. */
+import type { ServerSession } from '@holdfast/mariadb/server';
 import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { LeaseStore } from '../../src/cluster/lease-store.ts';
 import { ReplicationMember } from '../../src/replication/replication-member.ts';
 import type { Generation } from '../../src/cluster/lease.ts';
 import type { MemberDependencies } from '../../src/cluster/member-dependencies.ts';
-import type {
-  ClusterMember,
-  MemberAddress,
-  MemberServer,
-  MemberState,
-} from '../../src/cluster/member.ts';
-import type { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import type { ClusterMember, MemberAddress, MemberServer, MemberState } from '../../src/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
 import { SimulatedNews } from './simulated-news.ts';
 import type { SqlServer } from './simulated-sql-proxy.ts';
 import { SimulatedSession } from './simulated-session.ts';
-import { SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 
 /** How long another agent may take to respond, in ms. */
 const ANSWER_TIMEOUT = 300;

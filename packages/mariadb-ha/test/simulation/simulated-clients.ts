@@ -2,15 +2,15 @@
  * Clients of the write address, behind a proxy that health-checks the agents as HAProxy does, and behind an SQL proxy. They verify
  * what they observe.
  */
+import type { Role } from '@holdfast/sql-proxy/routing';
 import { checkTimeout, FALL } from '../../src/cluster/proxy-config.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
-import type { Role } from '../../../sql-proxy/src/routing/news.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';
 import { SimulatedMariadb, type Outcome } from './simulated-mariadb.ts';
 import { SimulatedSqlProxy, type SqlProxyContext } from './simulated-sql-proxy.ts';
-import type { VirtualTime } from '../../../testing/src/virtual-time.ts';
+import type { VirtualTime } from '@holdfast/testing/virtual-time';
 
 /** The health check intervals for the primary and for other members, and the check timeout, in ms. */
 const ASKS = 200;

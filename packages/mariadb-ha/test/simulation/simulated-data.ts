@@ -1,7 +1,7 @@
 /** A simulated member's disk. It survives any crash of its server, and storage-faults.ts replaces it. */
 import type { GaleraPosition } from '../../src/galera/position.ts';
 import type { RelaxedRun } from '../../src/recovery/relaxed-run.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 
 /** One transaction, the same object at each server that has it. */
 export interface Transaction {

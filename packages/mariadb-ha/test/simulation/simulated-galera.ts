@@ -2,9 +2,9 @@
  * A simulated Galera cluster, in which data is just a sequence number. A write is acknowledged once the writer has it on its disk and
  * the others have received it. They apply it later, and flush it later still.
  */
-import type { ServerRow } from '../../../mariadb/src/server/server-session.ts';
-import type { VirtualTime } from '../../../testing/src/virtual-time.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { ServerRow } from '@holdfast/mariadb/server';
+import type { VirtualTime } from '@holdfast/testing/virtual-time';
+import type { Random } from '@holdfast/testing/random';
 
 export const UUID = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 /** The interval between writes, and how long the cluster stalls until it has evicted a dead server, in ms. */

@@ -3,12 +3,12 @@
  * succeeded.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { abortable } from '../../../base/src/abortable.ts';
+import { abortable } from '@holdfast/base';
 import { NO_LEASE, type DatabaseLease } from '../../src/cluster/lease.ts';
 import type { LeaseStore } from '../../src/cluster/lease-store.ts';
 import { needsOperator } from '../../src/recovery/data-report.ts';
-import type { Random } from '../../../testing/src/random.ts';
-import type { VirtualTime } from '../../../testing/src/virtual-time.ts';
+import type { Random } from '@holdfast/testing/random';
+import type { VirtualTime } from '@holdfast/testing/virtual-time';
 
 /** The fraction of responses that are lost. */
 const LOST = 0.002;

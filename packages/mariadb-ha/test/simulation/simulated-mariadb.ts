@@ -2,7 +2,7 @@
  * A simulated MariaDB with semi-synchronous replication. It models what members use, including the pitfalls that were
  * measured on real servers.
  */
-import { SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
+import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 import { positionOf, type SimulatedData, type Transaction } from './simulated-data.ts';
 
 export type Outcome = 'acknowledged' | 'refused' | 'unknown';

@@ -1,13 +1,13 @@
 /** An agent's real news for the SQL proxies, and the simulated connection over which a proxy follows it. */
 import { PassThrough } from 'node:stream';
+import type { NewsFeed } from '@holdfast/sql-proxy/routing';
+import type { News, Report } from '@holdfast/sql-proxy/testing';
 import { MemberNews } from '../../src/agent/member-news.ts';
 import { replicaAccess } from '../../src/agent/proxy-checks.ts';
 import type { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { ClusterMember } from '../../src/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
-import type { NewsFeed } from '../../../sql-proxy/src/routing/news-feed.ts';
-import type { News, Report } from '../../../sql-proxy/src/routing/news.ts';
-import type { SimulatedProcess, VirtualTime } from '../../../testing/src/virtual-time.ts';
+import type { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-time';
 
 /** The interval at which a message is sent again while the network is cut, in ms. */
 const RETRANSMIT = 50;

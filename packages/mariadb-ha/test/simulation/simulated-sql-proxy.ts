@@ -2,11 +2,10 @@
  * An SQL proxy with the real routing. Its sessions follow their verdicts as those of session.ts do, without the protocol. They always
  * reach the servers, so only the fence keeps them from a deposed primary.
  */
-import type { Role } from '../../../sql-proxy/src/routing/news.ts';
-import { isOneOfSeveral, type Route, type Verdict } from '../../../sql-proxy/src/routing/route-table.ts';
-import { Routes } from '../../../sql-proxy/src/routing/routes.ts';
-import { SimulatedProcess, type VirtualTime } from '../../../testing/src/virtual-time.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import { Routes, type Role } from '@holdfast/sql-proxy/routing';
+import { isOneOfSeveral, type Route, type Verdict } from '@holdfast/sql-proxy/testing';
+import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
+import type { Random } from '@holdfast/testing/random';
 import { GaleraNode } from './simulated-galera.ts';
 import type { SimulatedLease } from './simulated-lease.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';

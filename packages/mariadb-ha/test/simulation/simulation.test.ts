@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { FAULTY } from './faulty-members.ts';
 import type { Findings, Runs } from './simulation-thread.ts';
 

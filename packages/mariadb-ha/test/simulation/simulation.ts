@@ -5,13 +5,13 @@
  */
 import assert from 'node:assert/strict';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
-import { randomFrom, type Random } from '../../../testing/src/random.ts';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { cutPower } from './power-cut.ts';
 import { pause, SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
 import { StorageFaults } from './storage-faults.ts';
-import { VirtualTime, type SimulatedProcess } from '../../../testing/src/virtual-time.ts';
+import { VirtualTime, type SimulatedProcess } from '@holdfast/testing/virtual-time';
 
 const MEMBERS = [1, 2, 3];
 const SPOILED = ['volume', 'volume', 'volume', 'lease'] as const;

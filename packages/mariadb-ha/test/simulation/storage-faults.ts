@@ -3,7 +3,7 @@
  * As the fault model says, there is one such fault at a time: the next one waits until every member has all acknowledged writes again.
  */
 import { NO_LEASE, type DatabaseLease } from '../../src/cluster/lease.ts';
-import type { Random } from '../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import { SimulatedData, type Transaction } from './simulated-data.ts';
 import type { SimulatedLease } from './simulated-lease.ts';

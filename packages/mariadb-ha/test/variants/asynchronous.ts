@@ -1,5 +1,5 @@
 /** A broken agent: writes are acknowledged before any other server has them. */
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
+import { ServerSession } from '@holdfast/mariadb/server';
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced

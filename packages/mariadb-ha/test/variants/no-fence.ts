@@ -3,8 +3,8 @@
  * while it still acknowledges that primary's writes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { ServerSession } from '@holdfast/mariadb/server';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
-import { ServerSession } from '../../../mariadb/src/server/server-session.ts';
 
 /** The time from applying the relay log to accepting writes, in ms. */
 const TAKES = 300;

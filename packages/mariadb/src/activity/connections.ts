@@ -1,5 +1,5 @@
 /** Lists what a server's connections do, and works out who blocks whom. Pure. */
-import { defined } from '../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import { adminUser, migratorUser, serviceOf } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { pausedStatement } from './lock-retry.ts';

@@ -5,7 +5,7 @@ import {
   type ConnectionOptions,
   type RowDataPacket,
 } from 'mysql2/promise';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { migratorUser } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { closeConnection } from '../close-connection.ts';

@@ -1,5 +1,5 @@
 /** Says in the status who holds locks that others suffer from. The text has no time, so it stays the same while that lasts. Pure. */
-import { counted } from '../../../base/src/format.ts';
+import { counted } from '@holdfast/base/text';
 import type { ServerConnection } from './connections.ts';
 
 /** A wait, or a transaction without a connection, is reported from this age on, in ms. */

@@ -1,5 +1,5 @@
 /** What is counted for each statement, and how the SQL proxy reports it. A sidecar may be older than the agent, so fields are only added. Pure. */
-import { total } from '../../../base/src/latency-buckets.ts';
+import { total } from '@holdfast/base/metrics';
 
 /** One row of `EXPLAIN`, which has names but no values. */
 export interface PlanStep {

@@ -1,7 +1,6 @@
 /** Ranks statements by their total time, and finds those that a release has added or slowed down. Pure. */
-import { defined } from '../../../base/src/defined.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
-import { total } from '../../../base/src/latency-buckets.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { total } from '@holdfast/base/metrics';
 import { isSlower, percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
 import type { Period, QueryStore, StoredStatement } from './query-store.ts';
 

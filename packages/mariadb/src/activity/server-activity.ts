@@ -1,8 +1,7 @@
 /** Reads and ends one server's connections with the administrator's account. An agent serves this, and on a machine the CLI runs it. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../../../base/src/errors.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
+import { pollUntil, UserError } from '@holdfast/base';
 import type { Account } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
 import { ServerSession, type ServerRow } from '../server/server-session.ts';

@@ -1,6 +1,6 @@
 /** Authenticates a remote request for an agent's activity report. Pure. */
 import { createHmac } from 'node:crypto';
-import { isSameSecret } from '../../../base/src/digest.ts';
+import { isSameSecret } from '@holdfast/base';
 import type { Account } from '../accounts.ts';
 
 /** A custom header is needed because the Kubernetes API server consumes `authorization`. */

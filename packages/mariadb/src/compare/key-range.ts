@@ -1,5 +1,5 @@
 /** Ranges of a table's key, as SQL and as text for users. Pure. */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { quotedName } from '../accounts.ts';
 import { isNumber, type Column } from './compared-table.ts';
 

@@ -1,5 +1,5 @@
 /** Reads what there is to compare on a server: its schemas, their tables, and the digests of all definitions. */
-import { sha256 } from '../../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
 import { hexText } from '../accounts.ts';
 import type { ServerRow } from '../server/server-session.ts';
 import {

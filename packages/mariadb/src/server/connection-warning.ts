@@ -1,6 +1,6 @@
 /** Says who uses up a server's connections or prepared statements. The texts hold no count, so they stay the same while it varies. Pure. */
-import { listed } from '../../../base/src/format.ts';
-import { shareInUse, type LimitUse } from '../../../base/src/limit-use.ts';
+import { shareInUse, type LimitUse } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
 import type { ServerLimits } from '../account-limits.ts';
 import { migratorUser, serviceOf } from '../accounts.ts';
 import type { ConnectionUse } from '../probe.ts';

@@ -1,5 +1,5 @@
 /** Turns MariaDB's error log into a message that says what is wrong and what to do. Pure. */
-import { quoted } from '../../../base/src/quoted-text.ts';
+import { quoted } from '@holdfast/base/text';
 
 /** How the server exited, and the tail of its log. */
 export interface ServerExit {

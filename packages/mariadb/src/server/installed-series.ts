@@ -5,8 +5,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { rename, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { UserError } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
 import {
   compareSeries,
   lastUsedVersion,

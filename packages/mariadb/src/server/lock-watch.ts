@@ -1,5 +1,5 @@
 /** Finds out who holds locks, once a probe has seen a reason to. That takes several queries, so a probe waits only briefly for it. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { Account } from '../accounts.ts';
 import { lockWarning } from '../activity/lock-warning.ts';
 import type { ConnectionUse } from '../probe.ts';

@@ -1,6 +1,6 @@
 /** A short-lived server for maintenance work, which accepts no connections. */
 import { join } from 'node:path';
-import { requireProgram } from '../../../base/src/programs.ts';
+import { requireProgram } from '@holdfast/base/processes';
 import { presentRedoLog, SMALLEST_REDO_LOG } from './redo-log.ts';
 import type { ToolEnvironment } from './tools.ts';
 

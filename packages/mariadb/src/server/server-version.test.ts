@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { claimData, compareSeries, parseVersion } from './server-version.ts';
 
 test("a version is found in MariaDB's output, and series are compared numerically", () => {

@@ -7,9 +7,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { listed } from '../../../base/src/format.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
+import { listed } from '@holdfast/base/text';
 
 /** The version of a server, such as `10.11.19`. */
 export type ServerVersion = string;

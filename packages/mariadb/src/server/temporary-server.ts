@@ -2,8 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
+import { OperationError, sleep } from '@holdfast/base';
 import { offlineServer } from './offline-server.ts';
 import { ServerSession } from './server-session.ts';
 import { DIES_WITH_PARENT, startTool, type Tool, type ToolEnvironment } from './tools.ts';

@@ -1,9 +1,9 @@
 /** Tries settings on an empty, temporary server, so that a running one never gets a wrong name or value. */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { UserError } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
 import { settingNumber, type DatabaseSettings } from './setting-notation.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { nearestName } from '../../../base/src/nearest-name.ts';
 import { seriesOf } from '../server/server-version.ts';
 import { ToolFailure, type ToolEnvironment } from '../server/tools.ts';
 import { withTemporaryServer } from '../server/temporary-server.ts';

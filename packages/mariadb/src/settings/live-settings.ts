@@ -1,7 +1,7 @@
 /** Keeps the dynamic variables of one run of a server at their desired values. */
 import { join } from 'node:path';
+import { writeJson } from '@holdfast/base/files';
 import type { DatabaseSettings } from './setting-notation.ts';
-import { writeJson } from '../../../base/src/files.ts';
 import { settingChanges } from './default-settings.ts';
 import { dynamicSettings, restartSettings } from './restart-settings.ts';
 import { readVariables, setVariables, type Query } from './set-variables.ts';

@@ -4,8 +4,8 @@
  */
 import { stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readRange } from '@holdfast/base/files';
 import type { DatabaseSettings } from './setting-notation.ts';
-import { readRange } from '../../../base/src/files.ts';
 
 /** The files are in the data directory, and each switch is one of the variables that turn a log on. */
 const LOGS = [

@@ -1,6 +1,6 @@
 /** Sets global variables on a running server, and finds the values that MariaDB has silently replaced. */
+import { messageOf } from '@holdfast/base';
 import { settingNumber } from './setting-notation.ts';
-import { messageOf } from '../../../base/src/errors.ts';
 import { isFatal } from '../server-error.ts';
 import type { ServerRow } from '../server/server-session.ts';
 import type { SettingChange } from './default-settings.ts';

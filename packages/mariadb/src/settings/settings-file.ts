@@ -1,8 +1,8 @@
 /** Stores settings as JSON, in a file, a ConfigMap or an environment variable. */
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { shortDigest } from '@holdfast/base';
 import type { DatabaseSettings } from './setting-notation.ts';
-import { shortDigest } from '../../../base/src/digest.ts';
 import { readSmallFile } from '../small-file.ts';
 
 /**

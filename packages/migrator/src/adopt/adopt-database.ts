@@ -4,7 +4,7 @@
  * renews the lease. The list of other applications' objects is written with them.
  */
 
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { readSession, restoreSession, type DatabaseTarget } from '../connection/connect.ts';
 import { setForDatabase } from '../files/flyway-in-use.ts';
 import { Journal } from '../journal/journal.ts';

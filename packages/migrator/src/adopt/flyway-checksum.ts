@@ -5,7 +5,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { textDecoder } from '../../../base/src/file-text.ts';
+import { textDecoder } from '@holdfast/base/files';
 import { replacePlaceholders, type Placeholders } from '../files/placeholders.ts';
 
 /** Takes the raw content of a file that `readMigrations` has accepted. Pass `placeholders` only for a repeatable file. */

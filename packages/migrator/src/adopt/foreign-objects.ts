@@ -4,10 +4,10 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
+import { othersTable, ownTables } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 import { lacksTable } from '../journal/journal-table.ts';
-import { othersTable, ownTables } from '../../../mariadb/src/own-tables.ts';
 
 /** Returns all tables, sequences, views, routines and events except Holdfast's own, as names like `table member`. */
 export async function readObjectNames(connection: Connection, database: string): Promise<string[]> {

@@ -6,8 +6,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { quotedName } from '@holdfast/mariadb';
 import type { MigrationSet } from '../files/migration-set.ts';
 import { flywayChecksum } from './flyway-checksum.ts';
 import { foreignTables, type FlywayRow, type ForeignHistory, type ForeignTool } from './foreign-history.ts';

@@ -3,7 +3,7 @@
  * last key is valid only for the same statement over the same key column. Pure.
  */
 
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 import type { Backfill, Statement } from '../files/migration-set.ts';
 
 export interface ChunkProgress {

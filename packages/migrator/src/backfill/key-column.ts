@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
 import type { Backfill } from '../files/migration-set.ts';
 
 export interface KeyColumn {

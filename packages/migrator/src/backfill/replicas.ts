@@ -5,8 +5,8 @@
  */
 
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import { connectionOptions, parseConnectionUrl } from '../../../mariadb/src/connection-url.ts';
+import { hostAndPort } from '@holdfast/base/network';
+import { connectionOptions, parseConnectionUrl } from '@holdfast/mariadb';
 import { reasonOf } from '../connection/connect.ts';
 
 /** The minimum interval between checks, in ms. Replicas lag by at most this much of the backfill. */

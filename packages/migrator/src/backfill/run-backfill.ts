@@ -9,8 +9,8 @@
  * application inserts faster than the backfill advances, it ends after reaching the previously last row several times.
  */
 
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { sleepOrThrow } from '@holdfast/base';
+import { isFatal } from '@holdfast/mariadb';
 import { leadingWords } from '../sql/allowed-statement.ts';
 import { schemaFingerprint } from '../schema/fingerprint.ts';
 import type { SchemaExpectation } from '../journal/journal-writing.ts';

@@ -5,10 +5,8 @@
 
 import { connect as openSocket, type Socket } from 'node:net';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { connectionOptions, parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
-import { isRefusal } from '../../../mariadb/src/probe.ts';
+import { errorCode, OperationError, sleep, UserError } from '@holdfast/base';
+import { connectionOptions, isRefusal, parseConnectionUrl, redacted } from '@holdfast/mariadb';
 import { keepAlive } from './keep-alive.ts';
 import { readNonDefault } from './server-variables.ts';
 

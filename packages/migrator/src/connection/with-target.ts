@@ -1,6 +1,6 @@
 /** Opens one connection for one migration task. */
 
-import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { OperationError, UserError } from '@holdfast/base';
 import { connect, disconnect, stopStatement, type DatabaseTarget } from './connect.ts';
 import { explained } from '../run/statement-error.ts';
 

@@ -14,8 +14,8 @@
  * An unknown directive is an error, because it was meant to change the behavior.
  */
 
+import { tokenAt } from '@holdfast/mariadb/sql';
 import { leadingWords } from '../sql/allowed-statement.ts';
-import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
 import { chunkVariables, type Allowance, type Backfill, type MigrationPhase } from './migration-set.ts';
 import type { SplitDirective, SplitProblem, SplitStatement } from '../sql/statements.ts';
 

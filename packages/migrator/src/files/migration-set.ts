@@ -3,7 +3,7 @@
  * last. The set and each file are identified by a hash of their content.
  */
 
-import { byCode } from '../../../base/src/format.ts';
+import { byCode } from '@holdfast/base/text';
 import type { Placeholders } from './placeholders.ts';
 
 /** An `allow` directive, which permits one `migrate lint` finding for one statement. */

@@ -3,11 +3,11 @@
  * error: it matters only if the file is pending. Pure.
  */
 
-import { sha256 } from '../../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
+import { tokenAt, usualEscapes } from '@holdfast/mariadb/sql';
 import { statementRefusal } from '../sql/allowed-statement.ts';
 import { readUpSections } from './dbmate-file.ts';
 import type { FileName } from './file-names.ts';
-import { tokenAt, usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
 import { readDirectives } from './directives.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import { missingValue, replacePlaceholders, type Placeholders } from './placeholders.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { flywayChecksum } from '../adopt/flyway-checksum.ts';
 import { compareVersions } from './migration-set.ts';
 import { withFlywayPlaceholders } from './flyway-in-use.ts';

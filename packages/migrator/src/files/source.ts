@@ -6,11 +6,9 @@
 import { readFileSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { sha256 } from '../../../base/src/digest.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { fileText } from '../../../base/src/file-text.ts';
-import { isMissing } from '../../../base/src/files.ts';
-import { listed } from '../../../base/src/format.ts';
+import { sha256, UserError } from '@holdfast/base';
+import { fileText, isMissing } from '@holdfast/base/files';
+import { listed } from '@holdfast/base/text';
 import { invalidFolder } from '../migration-failure.ts';
 import { blockersOf } from './blockers.ts';
 import { hasUpDirective } from './dbmate-file.ts';

@@ -1,6 +1,6 @@
 /** Decodes the files of a migrations folder. Pure. */
-import { textDecoder } from '../../../base/src/file-text.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
+import { textDecoder } from '@holdfast/base/files';
 
 export const NOT_UTF8 =
   'is not UTF-8: convert it (iconv -f WINDOWS-1252 -t UTF-8, if that is its encoding), ' +

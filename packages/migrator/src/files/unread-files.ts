@@ -3,7 +3,7 @@
  * would start the application without its tables. Pure.
  */
 import { basename } from 'node:path/posix';
-import { listed } from '../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
 
 /** The first match counts. A pattern sees a file's path in the folder. */
 const TOOLS: readonly (readonly [tool: string, file: RegExp, command: string])[] = [

@@ -5,9 +5,9 @@ import { pipeline, Readable, type Transform } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { ByteReader } from '../../../base/src/byte-reader.ts';
-import { errorCode, messageOf, OperationError } from '../../../base/src/errors.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
+import { errorCode, messageOf, OperationError } from '@holdfast/base';
+import { ByteReader } from '@holdfast/base/files';
+import { requireProgram } from '@holdfast/base/processes';
 import { DumpProblem } from './dump-problem.ts';
 
 const OPTIONS = { chunkSize: 256 * 1024 };

@@ -1,6 +1,6 @@
 /** Follows which database each part of a dump belongs to, and selects one. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
-import { listed } from '../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';
 

@@ -1,4 +1,4 @@
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 /** Something is wrong with the dump. The import adds the file's name to the message. */
 export class DumpProblem extends UserError {

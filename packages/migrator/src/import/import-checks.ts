@@ -1,9 +1,14 @@
 /** What an import checks before it loads a dump, and before it lets the loaded tables replace the database. */
 import type { RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { itemTable, ledgerTables } from '../../../mariadb/src/ledger-tables.ts';
-import { tablesIn, tablesQuery } from '../../../mariadb/src/tables/read-tables.ts';
-import { describeProblem, tableProblems } from '../../../mariadb/src/tables/table-safety.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import {
+  describeProblem,
+  itemTable,
+  ledgerTables,
+  tableProblems,
+  tablesIn,
+  tablesQuery,
+} from '@holdfast/mariadb/tables';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import type { ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';

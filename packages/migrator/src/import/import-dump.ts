@@ -1,16 +1,12 @@
 /** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
-import { messageOf, OperationError, UserError } from '../../../base/src/errors.ts';
-import { listed, printable } from '../../../base/src/format.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { itemTable, ledgerTables } from '../../../mariadb/src/ledger-tables.ts';
-import { refusalNumber } from '../../../mariadb/src/server-error.ts';
+import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
+import { listed, printable } from '@holdfast/base/text';
+import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { itemTable, journalTable, ledgerTables, ownTables } from '@holdfast/mariadb/tables';
 import { findForeignTables } from '../adopt/read-foreign-history.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import { withTarget } from '../connection/with-target.ts';
 import { holdLocks } from '../locks/hold-locks.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
-import { ownTables } from '../../../mariadb/src/own-tables.ts';
 import type { ReportProgress } from '../progress.ts';
 import { readOwnTopology } from '../tables/own-topology.ts';
 import { ByteSession, OWN_SETTINGS } from './byte-session.ts';

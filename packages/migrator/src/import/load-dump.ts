@@ -1,9 +1,7 @@
 /** Runs a dump's statements in the current database. The next statement is prepared while the server runs the last. */
-import { abortable } from '../../../base/src/abortable.ts';
-import { messageOf, OperationError } from '../../../base/src/errors.ts';
-import { printable } from '../../../base/src/format.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber, isFatal } from '../../../mariadb/src/server-error.ts';
+import { abortable, messageOf, OperationError } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
+import { errorNumber, isFatal, quotedName } from '@holdfast/mariadb';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';

@@ -1,5 +1,5 @@
 /** The changes that make another server's definitions work here. They match words, so they never touch a string's content. Pure. */
-import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
 import { nearestCollation } from './mysql/collations.ts';
 import { replacing, shapeBefore, shapeOf, type Edit, type Word } from './sql-words.ts';
 

@@ -1,6 +1,6 @@
 /** Selects the application's database among those that start-up scripts work on. Names are byte strings. Pure. */
-import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
-import { listed, printable } from '../../../base/src/format.ts';
+import { listed, printable } from '@holdfast/base/text';
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';
 

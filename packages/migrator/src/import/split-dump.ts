@@ -2,7 +2,7 @@
  * Splits a dump into statements as it arrives, like the `mariadb` client. It holds little more than one statement. Of the
  * client's commands it knows only DELIMITER, and it rejects those that start with a backslash. Pure.
  */
-import { plainEnd, tokenAt, usualEscapes, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
+import { plainEnd, tokenAt, usualEscapes, type Escapes } from '@holdfast/mariadb/sql';
 import { escapesAfter } from '../sql/sql-mode.ts';
 import { DumpProblem } from './dump-problem.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the tokens of a statement that the server acts on, and replaces some of them. Pure. */
-import { tokenAt, usualEscapes, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
+import { tokenAt, usualEscapes, type Escapes } from '@holdfast/mariadb/sql';
 
 export interface Word {
   /** A keyword, name or symbol in upper case, or `?` for anything in quotes. */

@@ -1,4 +1,4 @@
-import { grantedDatabase, importSchemas } from '../../../mariadb/src/accounts.ts';
+import { grantedDatabase, importSchemas } from '@holdfast/mariadb';
 
 /** Completes a sentence about something that an account on an external server lacks the privileges for. */
 export function stagingAdvice(database: string): string {

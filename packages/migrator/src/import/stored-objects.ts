@@ -2,9 +2,8 @@
  * Reads and installs what RENAME TABLE cannot move to another schema: views, triggers, routines, events and the default
  * collation. SQL and names are byte strings.
  */
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { refusalNumber } from '../../../mariadb/src/server-error.ts';
+import { UserError } from '@holdfast/base';
+import { quotedName, refusalNumber } from '@holdfast/mariadb';
 import { OWN_SETTINGS, type ByteRow, type ByteSession } from './byte-session.ts';
 import { literal, toText } from './byte-string.ts';
 import { definerWords } from './rewrites.ts';

@@ -3,9 +3,8 @@
  * out and the new ones in. All other objects have to be dropped and created around it. So a plan with both sets of objects
  * is stored first, in a table that the same RENAME moves. After any failure, its place says which set belongs to the tables.
  */
-import { quotedName, importSchemas } from '../../../mariadb/src/accounts.ts';
-import { ledgerTables, sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
-import { refusalNumber } from '../../../mariadb/src/server-error.ts';
+import { importSchemas, quotedName, refusalNumber } from '@holdfast/mariadb';
+import { ledgerTables, sequencerTable } from '@holdfast/mariadb/tables';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { literal, toBytes } from './byte-string.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';

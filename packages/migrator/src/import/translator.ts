@@ -1,9 +1,8 @@
 /** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
-import { printable } from '../../../base/src/format.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { ledgerTables, sequencerTable } from '../../../mariadb/src/ledger-tables.ts';
-import { tokenAt, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
-import { leaseTable } from '../../../mariadb/src/own-tables.ts';
+import { printable } from '@holdfast/base/text';
+import { quotedName } from '@holdfast/mariadb';
+import { tokenAt, type Escapes } from '@holdfast/mariadb/sql';
+import { leaseTable, ledgerTables, sequencerTable } from '@holdfast/mariadb/tables';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
 import { DumpEnding } from './dump-ending.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber } from '@holdfast/mariadb';
 
 export interface JournalWrite {
   readonly sql: string;

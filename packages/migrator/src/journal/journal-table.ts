@@ -4,10 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber, quotedName } from '@holdfast/mariadb';
+import { journalTable } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
 
 /** The connection and table through which a journal is accessed. */
 export interface JournalLocation {

@@ -4,9 +4,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
+import { journalTable } from '@holdfast/mariadb/tables';
 import { lacksColumn, lacksTable } from './journal-table.ts';
-import { journalTable } from '../../../mariadb/src/migration-hold.ts';
 
 /** Returns the user names in the journal, without their hosts, or none if there is no journal. */
 export async function readMigrators(connection: Connection, database: string): Promise<string[]> {

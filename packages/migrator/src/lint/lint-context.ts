@@ -1,7 +1,7 @@
 /** The connections to the shadow on which migrations are linted. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
 import type { LockedRows } from '../run/locked-rows.ts';
 import type { Statement } from '../files/migration-set.ts';

@@ -4,9 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { UserError } from '../../../base/src/errors.ts';
-import { requireProgram } from '../../../base/src/programs.ts';
+import { UserError } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { readSession, type SqlSessionSettings } from '../connection/connect.ts';
 import type { Schema } from '../schema/fingerprint.ts';
 import { Journal } from '../journal/journal.ts';

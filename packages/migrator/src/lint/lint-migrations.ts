@@ -3,8 +3,8 @@
  * copied from the live database if the history does not match it. The live database is only read.
  */
 
-import { UserError } from '../../../base/src/errors.ts';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import { UserError } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { readSession } from '../connection/connect.ts';
 import type { MigrationSet } from '../files/migration-set.ts';
 import type { ShadowSettings } from '../shadow/perform-dry-run.ts';

@@ -1,6 +1,6 @@
 /** Formats findings for the terminal and as GitHub annotations. Pure. */
 
-import { counted } from '../../../base/src/format.ts';
+import { counted } from '@holdfast/base/text';
 import type { LintFinding } from './finding.ts';
 import type { LintReport } from './lint-migrations.ts';
 import { describeUntried } from './unchecked.ts';

@@ -9,8 +9,7 @@
  */
 
 import * as z from 'zod';
-import { UserError } from '../../../base/src/errors.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson, UserError } from '@holdfast/base';
 
 /** The recording's file name in the migrations folder. */
 export const recordingName = 'recording.jsonl';

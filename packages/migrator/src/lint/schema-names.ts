@@ -1,6 +1,6 @@
 /** Lists the names that a schema exposes to applications, and finds those that a change removes. Pure. */
 
-import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import type { Schema } from '../schema/fingerprint.ts';
 
 /** The column definitions of a table or view, by lower-case name. */

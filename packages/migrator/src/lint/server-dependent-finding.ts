@@ -1,8 +1,8 @@
 /** Reports a statement whose result can depend on the server, with its cost and a cheaper way. Pure. */
 
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { counted } from '../../../base/src/format.ts';
-import type { ServerDependence } from '../../../mariadb/src/compare/server-dependent.ts';
+import { counted } from '@holdfast/base/text';
+import type { ServerDependence } from '@holdfast/mariadb/compare';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import { megabyte, type TableSizes } from '../schema/table-sizes.ts';
 import { dependenceOf, safeRewrites, settingsIn } from '../tables/statement-dependence.ts';

@@ -1,9 +1,8 @@
 /** Builds the schema and rows that the shadow has before the pending statements. */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { OperationError, UserError } from '@holdfast/base';
+import { isFatal, quotedName } from '@holdfast/mariadb';
 import { reasonOf, restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
 import { readSchema } from '../schema/fingerprint.ts';
 import { schemaDifference } from '../schema/schema-difference.ts';

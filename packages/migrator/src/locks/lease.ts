@@ -12,13 +12,11 @@
  */
 import { hostname } from 'node:os';
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleep, sleepOrThrow } from '../../../base/src/sleep.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { OperationError, sleep, sleepOrThrow } from '@holdfast/base';
+import { errorNumber, quotedName } from '@holdfast/mariadb';
+import { leaseTable } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 import { writeAtOnce, type JournalWrite } from '../journal/combined-writes.ts';
-import { leaseTable } from '../../../mariadb/src/own-tables.ts';
 import { statementTag } from '../run/statement-tag.ts';
 
 /**

@@ -5,9 +5,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import { lockName } from '../../../mariadb/src/lock-name.ts';
+import { OperationError, sleepOrThrow } from '@holdfast/base';
+import { lockName } from '@holdfast/mariadb';
 
 /** The lock's holder, as far as the account may see it. */
 export interface LockHolder {

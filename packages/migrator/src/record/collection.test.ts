@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
+import { usualEscapes } from '@holdfast/mariadb/sql';
 import { StatementCollection } from './collection.ts';
 import { written } from './normalise.ts';
 

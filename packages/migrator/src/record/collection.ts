@@ -1,8 +1,8 @@
 /** Collects an application's distinct statements, without any user data. Its size is bounded however long it runs. */
 
+import { ownTables } from '@holdfast/mariadb/tables';
 import { leadingWords } from '../sql/allowed-statement.ts';
 import type { Parameter } from '../lint/recording.ts';
-import { ownTables } from '../../../mariadb/src/own-tables.ts';
 import { normalise, valuesOf, written, type Piece, type NormaliseOptions } from './normalise.ts';
 
 /** A statement as it was sent, with the account that sent it. */

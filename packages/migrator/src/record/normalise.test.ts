@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
+import { usualEscapes } from '@holdfast/mariadb/sql';
 import { mayBeParameters, normalise, valuesOf, written } from './normalise.ts';
 import { syntheticNumber, syntheticText } from './synthetic.ts';
 

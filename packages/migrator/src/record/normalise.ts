@@ -4,7 +4,7 @@
  * its end is discarded, because its quotes may be mismatched, which would expose data. Pure.
  */
 
-import { tokenAt, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
+import { tokenAt, type Escapes } from '@holdfast/mariadb/sql';
 import {
   syntheticBytes,
   syntheticNumber,

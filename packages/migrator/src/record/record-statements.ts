@@ -3,11 +3,9 @@
  * second. Only statements without data are kept, and nothing is written anywhere along the way.
  */
 import type { Connection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleep } from '../../../base/src/sleep.ts';
-import { parseConnectionUrl, redacted } from '../../../mariadb/src/connection-url.ts';
-import { isAccepted } from '../../../mariadb/src/server-error.ts';
-import { usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
+import { OperationError, sleep, UserError } from '@holdfast/base';
+import { isAccepted, parseConnectionUrl, redacted } from '@holdfast/mariadb';
+import { usualEscapes } from '@holdfast/mariadb/sql';
 import { reasonOf } from '../connection/connect.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import { textLiteral } from '../lint/replay/execute-text.ts';

@@ -1,7 +1,7 @@
 /** Reads what a recording needs from the schema: words that are not user data, and statements that no client sends. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
+import { tokenAt } from '@holdfast/mariadb/sql';
 import type { SchemaWords } from './synthetic.ts';
 
 /** Returns the members of all ENUM and SET columns. */

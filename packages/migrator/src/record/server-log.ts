@@ -8,9 +8,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError, UserError } from '../../../base/src/errors.ts';
-import { sleep, sleepOrThrow } from '../../../base/src/sleep.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { OperationError, sleep, sleepOrThrow, UserError } from '@holdfast/base';
+import { errorNumber } from '@holdfast/mariadb';
 import { connect, disconnect, reasonOf, type DatabaseTarget } from '../connection/connect.ts';
 import type { LogEntry, ServerThread } from './log-follower.ts';
 

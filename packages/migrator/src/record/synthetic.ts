@@ -4,7 +4,7 @@
  * schema are kept. Pure.
  */
 
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 import { literal } from '../lint/replay/execute-text.ts';
 import type { Parameter } from '../lint/recording.ts';
 

@@ -12,8 +12,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber, isFatal } from '../../../mariadb/src/server-error.ts';
-import { compareSeries } from '../../../mariadb/src/server/server-version.ts';
+import { errorNumber, isFatal } from '@holdfast/mariadb';
+import { compareSeries } from '@holdfast/mariadb/server';
 import {
   asAlterTable,
   asksForLock,

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { isDataChange, leadingWords } from '../sql/allowed-statement.ts';
 import { bareStatement } from '../sql/altered-table.ts';
 import type { LargeTables } from './copy-guard.ts';

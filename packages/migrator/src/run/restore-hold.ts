@@ -1,8 +1,8 @@
 /** Keeps migrations from running on a database that was just restored. */
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../../base/src/errors.ts';
-import { holdReason, holdTable, RELEASE_HOLD } from '../../../mariadb/src/migration-hold.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { UserError } from '@holdfast/base';
+import { errorNumber } from '@holdfast/mariadb';
+import { holdReason, holdTable, RELEASE_HOLD } from '@holdfast/mariadb/tables';
 import type { MigrationFile } from '../files/migration-set.ts';
 import type { PhaseSplit } from '../release-phase.ts';
 

@@ -1,7 +1,7 @@
 /** Applies the pending statements of one file. */
 import type { Connection } from 'mysql2/promise';
-import { quotingMessageOf, isFatal } from '../../../mariadb/src/server-error.ts';
-import { hasLocalRows } from '../../../mariadb/src/tables/table-safety.ts';
+import { isFatal, quotingMessageOf } from '@holdfast/mariadb';
+import { hasLocalRows } from '@holdfast/mariadb/tables';
 import { runBackfill } from '../backfill/run-backfill.ts';
 import { reasonOf } from '../connection/connect.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';

@@ -5,10 +5,10 @@
  */
 
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
-import { pauseSql } from '../../../mariadb/src/activity/lock-retry.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { sleepOrThrow } from '@holdfast/base';
+import { isFatal } from '@holdfast/mariadb';
+import { pauseSql } from '@holdfast/mariadb/activity';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from '../sql/allowed-statement.ts';
 import type { SecondConnection } from '../connection/second-connection.ts';
 import { sendGuarded, type LargeTables } from './copy-guard.ts';

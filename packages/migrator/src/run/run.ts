@@ -3,7 +3,7 @@
  * be interrupted anywhere and called again, and applies every statement exactly once.
  */
 
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { CleanSession } from '../session-state/clean-session.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import { SecondConnection } from '../connection/second-connection.ts';

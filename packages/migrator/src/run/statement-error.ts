@@ -1,9 +1,9 @@
 /** Classifies a failed statement, and provides the rollback and the retry delays. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../../base/src/errors.ts';
-import { errorNumber, isPausedByCopy } from '../../../mariadb/src/server-error.ts';
-import { engineRefusal } from '../../../mariadb/src/tables/table-safety.ts';
+import { OperationError } from '@holdfast/base';
+import { errorNumber, isPausedByCopy } from '@holdfast/mariadb';
+import { engineRefusal } from '@holdfast/mariadb/tables';
 import { isDataChange } from '../sql/allowed-statement.ts';
 import { reasonOf } from '../connection/connect.ts';
 import type { RowKey } from '../journal/journal-row.ts';

@@ -1,7 +1,7 @@
 /** The checks that a migration set and its database must pass before anything runs. */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { unclearBackslashes } from '../sql/backslashes.ts';
 import type { SqlSessionSettings, DatabaseTarget } from '../connection/connect.ts';
 import { inspectAndPlan, type JournaledDatabase } from './inspect.ts';

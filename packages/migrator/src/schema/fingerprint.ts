@@ -8,20 +8,20 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { sha256 } from '../../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
+import { quotedName } from '@holdfast/mariadb';
 import {
   DATABASE_QUERY,
   eventQuery,
+  inPlainMode,
   ROUTINE_QUERIES,
+  stableDefinition,
   TRIGGER_QUERY,
   VIEW_QUERY,
-} from '../../../mariadb/src/compare/object-queries.ts';
-import { stableDefinition } from '../../../mariadb/src/compare/stable-definition.ts';
+} from '@holdfast/mariadb/compare';
+import { ownTables } from '@holdfast/mariadb/tables';
 import { readMigrators, userOf } from '../journal/migrators.ts';
-import { ownTables } from '../../../mariadb/src/own-tables.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
-import { inPlainMode } from '../../../mariadb/src/compare/plain-output.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;

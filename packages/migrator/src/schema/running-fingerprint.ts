@@ -3,7 +3,7 @@
  * changed. The hash itself must cover everything each time, because journals store fingerprints of that form.
  */
 
-import { sha256 } from '../../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
 import type { Schema } from './fingerprint.ts';
 import type { SchemaChange } from './schema-difference.ts';
 

@@ -4,9 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../../base/src/errors.ts';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { lockName } from '../../../mariadb/src/lock-name.ts';
+import { OperationError } from '@holdfast/base';
+import { lockName, quotedName } from '@holdfast/mariadb';
 import {
   readSession,
   restoreSession,

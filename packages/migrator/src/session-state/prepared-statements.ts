@@ -1,6 +1,6 @@
 /** Tracks the prepared statements that a file creates, and whether they can be prepared again identically. Pure. */
 
-import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { leadingWords } from '../sql/allowed-statement.ts';
 import type { Statement } from '../files/migration-set.ts';
 import type { SessionVariables } from './session-variables.ts';

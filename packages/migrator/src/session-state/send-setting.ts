@@ -1,7 +1,7 @@
 /** Sends a session setting. The server refuses some settings, such as binlog_format, inside a transaction. */
 
 import type { Connection } from 'mysql2/promise';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { isFatal } from '@holdfast/mariadb';
 
 /**
  * Sends it in the open transaction. If that fails, it rolls back the still empty transaction and retries.

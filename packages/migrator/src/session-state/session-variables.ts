@@ -3,7 +3,7 @@
  * A value that came from a table, the clock or a routine may not be, so it counts as lost. Pure.
  */
 
-import { leadingTokens, type LeadingToken } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens, type LeadingToken } from '@holdfast/mariadb/sql';
 import { leadingWords, setsSession } from '../sql/allowed-statement.ts';
 import type { Statement } from '../files/migration-set.ts';
 

@@ -4,7 +4,7 @@
  * must not go missing silently, because a permanent table of the same name may exist. Pure.
  */
 
-import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { leadingWords, readsSession } from '../sql/allowed-statement.ts';
 import type { Statement } from '../files/migration-set.ts';
 

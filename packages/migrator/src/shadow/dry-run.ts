@@ -4,7 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { isFatal } from '@holdfast/mariadb';
 import { isPlainSetting, leadingWords } from '../sql/allowed-statement.ts';
 import { altersTable, chosenAlgorithm } from '../sql/altered-table.ts';
 import type { ClockTimes } from './clock-times.ts';

@@ -5,9 +5,9 @@
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
-import { sha256 } from '../../../base/src/digest.ts';
-import { findProgram } from '../../../base/src/programs.ts';
-import { pathForVersion } from '../../../mariadb/src/server/installed-series.ts';
+import { sha256 } from '@holdfast/base';
+import { findProgram } from '@holdfast/base/processes';
+import { pathForVersion } from '@holdfast/mariadb/server';
 import type { SqlSessionSettings } from '../connection/connect.ts';
 import type { Statement } from '../files/migration-set.ts';
 import type { ClockTimes } from './clock-times.ts';

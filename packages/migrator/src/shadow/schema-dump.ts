@@ -4,12 +4,11 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { errorNumber, refusalNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber, quotedName, refusalNumber } from '@holdfast/mariadb';
+import { inPlainMode, PLAIN_MODE } from '@holdfast/mariadb/compare';
+import { ownTables } from '@holdfast/mariadb/tables';
 import { reasonOf } from '../connection/connect.ts';
 import { privilegeToShow } from '../schema/hidden-objects.ts';
-import { ownTables } from '../../../mariadb/src/own-tables.ts';
-import { inPlainMode, PLAIN_MODE } from '../../../mariadb/src/compare/plain-output.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {

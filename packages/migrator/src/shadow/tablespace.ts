@@ -4,7 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { refusalNumber } from '../../../mariadb/src/server-error.ts';
+import { refusalNumber } from '@holdfast/mariadb';
 
 const needsOwnFile =
   /\b(?:ROW_FORMAT\s*=?\s*COMPRESSED|KEY_BLOCK_SIZE|PAGE_COMPRESS\w*|ENCRYPT\w*|TABLESPACE|(?:DATA|INDEX)\s+DIRECTORY|\w*FILE_PER_TABLE)\b/i;

@@ -1,8 +1,7 @@
 /** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { isAccepted } from '../../../mariadb/src/server-error.ts';
+import { isAccepted, quotedName } from '@holdfast/mariadb';
 import type { Backfill } from '../files/migration-set.ts';
 
 /** Sets the chunk variables to the table's first and last key. */

@@ -3,8 +3,8 @@
  * what happened and what to do.
  */
 
-import { OperationError } from '../../../base/src/errors.ts';
-import { isFatal } from '../../../mariadb/src/server-error.ts';
+import { OperationError } from '@holdfast/base';
+import { isFatal } from '@holdfast/mariadb';
 import { reasonOf } from '../connection/connect.ts';
 import { startShadow, type ShadowOptions, type ShadowServer } from './shadow-server.ts';
 

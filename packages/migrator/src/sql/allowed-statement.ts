@@ -4,7 +4,7 @@
  * Anything that is not recognized gets the less safe classification.
  */
 
-import { leadingTokens, newestServer, oldestServer } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens, newestServer, oldestServer } from '@holdfast/mariadb/sql';
 
 /** Like `leadingTokens`, but returns upper-case text, with `?` for each quoted token. */
 export function leadingWords(sql: string, count: number, server = newestServer): string[] {

@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import { leadingTokens } from '../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { leadingWords } from './allowed-statement.ts';
 
 const alterations =

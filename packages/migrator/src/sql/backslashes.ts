@@ -4,7 +4,7 @@
  * itself. Pure.
  */
 
-import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
+import { tokenAt } from '@holdfast/mariadb/sql';
 import type { MigrationFile } from '../files/migration-set.ts';
 import { choosesEscapes } from './sql-mode.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber, isFatal } from '../../../mariadb/src/server-error.ts';
+import { errorNumber, isFatal } from '@holdfast/mariadb';
 
 const syntaxError = 1064;
 const mode = 'IGNORE_SPACE';

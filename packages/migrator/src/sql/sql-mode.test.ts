@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { usualEscapes } from '../../../mariadb/src/sql/lexer.ts';
+import { usualEscapes } from '@holdfast/mariadb/sql';
 import { choosesEscapes, escapesAfter } from './sql-mode.ts';
 
 const none = { single: false, double: false };

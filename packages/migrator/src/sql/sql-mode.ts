@@ -1,6 +1,6 @@
 /** Works out how a statement that sets sql_mode changes the quoting rules for later statements. Pure. */
 
-import { usualEscapes, type Escapes } from '../../../mariadb/src/sql/lexer.ts';
+import { usualEscapes, type Escapes } from '@holdfast/mariadb/sql';
 
 /** Only this much of a statement is examined. Settings are short, and long statements are data. */
 const mostCharacters = 2_000;

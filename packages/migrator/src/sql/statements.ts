@@ -5,8 +5,8 @@
  * before a statement are dropped, so they may be edited, and comments inside it are part of it.
  */
 
+import { plainEnd, tokenAt, usualEscapes, type Token } from '@holdfast/mariadb/sql';
 import { CompoundBody, isInnerWord } from './compound-body.ts';
-import { plainEnd, tokenAt, usualEscapes, type Token } from '../../../mariadb/src/sql/lexer.ts';
 import { escapesAfter } from './sql-mode.ts';
 
 export interface SplitStatement {

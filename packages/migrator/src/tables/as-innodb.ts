@@ -1,7 +1,7 @@
 /** Replaces the storage engine that a statement names. Pure. */
 
-import { sha256 } from '../../../base/src/digest.ts';
-import { tokenAt } from '../../../mariadb/src/sql/lexer.ts';
+import { sha256 } from '@holdfast/base';
+import { tokenAt } from '@holdfast/mariadb/sql';
 import type { Statement } from '../files/migration-set.ts';
 
 const ENGINE_OPTION = /(ENGINE\s*=?\s*)(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)\b/iy;

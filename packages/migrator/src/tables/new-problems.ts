@@ -1,12 +1,7 @@
 /** Finds the unsafe tables that a series of statements introduces, from their schema changes on the shadow. Pure. */
 
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import {
-  definedTable,
-  tableProblems,
-  type TableFacts,
-  type TableProblem,
-} from '../../../mariadb/src/tables/table-safety.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import { definedTable, tableProblems, type TableFacts, type TableProblem } from '@holdfast/mariadb/tables';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import type { MigrationStep } from '../shadow/dry-run.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 
 /** Returns undefined for a single server and for an external cluster. Any account may call it. */
 export async function readOwnTopology(connection: Connection): Promise<SeveralServers | undefined> {

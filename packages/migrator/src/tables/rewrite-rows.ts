@@ -1,8 +1,8 @@
 /** Sends a table's rows from the primary to the other servers, as row events. An interruption at any point loses no row. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import { copyTable } from '../../../mariadb/src/own-tables.ts';
+import { quotedName } from '@holdfast/mariadb';
+import { copyTable } from '@holdfast/mariadb/tables';
 
 /** The rows must be restored exactly, including an id of 0 or a zero date. */
 const verbatim = "SET STATEMENT sql_mode = 'NO_AUTO_VALUE_ON_ZERO', foreign_key_checks = 0 FOR";

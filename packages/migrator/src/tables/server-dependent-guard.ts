@@ -6,9 +6,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../mariadb/src/accounts.ts';
-import type { ServerDependence } from '../../../mariadb/src/compare/server-dependent.ts';
-import { errorNumber } from '../../../mariadb/src/server-error.ts';
+import { errorNumber, quotedName } from '@holdfast/mariadb';
+import type { ServerDependence } from '@holdfast/mariadb/compare';
 import { MigrationFailure } from '../migration-failure.ts';
 import type { MigrationContext, StatementTask } from '../run/run-statement.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';

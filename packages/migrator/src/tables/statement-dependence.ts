@@ -5,7 +5,7 @@ import {
   type Cause,
   type Circumstances,
   type ServerDependence,
-} from '../../../mariadb/src/compare/server-dependent.ts';
+} from '@holdfast/mariadb/compare';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import { leadingWords, setsSession } from '../sql/allowed-statement.ts';
 import { bareStatement } from '../sql/altered-table.ts';

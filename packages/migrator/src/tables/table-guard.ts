@@ -4,8 +4,8 @@
  * checked.
  */
 
-import type { SeveralServers } from '../../../mariadb/src/several-servers.ts';
-import { describeProblem } from '../../../mariadb/src/tables/table-safety.ts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import { describeProblem } from '@holdfast/mariadb/tables';
 import { predictPlan, pendingSteps, type PlanPredictionRequest } from '../run/inspect.ts';
 import { MigrationRefused } from '../migration-failure.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../../mariadb/src/connection-url.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { splitStatements } from '../../src/sql/statements.ts';
-import { startMariadb, type TestServer } from '../../../mariadb-ha/test/mariadb.ts';
+import { startMariadb, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus.ts';
 import { difference, observe, type Observation } from './observe.ts';
 

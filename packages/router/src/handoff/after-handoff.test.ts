@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { SLOTS, type Member } from '@holdfast/sessions/protocol';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { tableAfterHandoff } from './after-handoff.ts';
 import { assignmentOf } from '../../test/assignment.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
 import { draftOf, tableFromDraft } from './table-draft.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const MEMBERS = ['a', 'b', 'c', 'd'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 

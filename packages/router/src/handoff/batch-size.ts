@@ -2,7 +2,7 @@
  * Chooses the batch size of a handoff. The users of a batch are blocked while it moves, and each batch costs a table.
  * So batches are small when there are many sessions, and large when there are few.
  */
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { SLOTS } from '@holdfast/sessions/protocol';
 
 export interface BatchLimits {
   /** The smallest batch, however many sessions there are. */

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { decodeStoredText, decodeTableText } from '../router/published-structure.ts';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { encodeCompact } from './compact-table.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 /** Returns a seeded pseudo-random generator (the linear congruential generator from Numerical Recipes). */
 function numbers(seed: number): (below: number) => number {

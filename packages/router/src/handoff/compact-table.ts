@@ -4,10 +4,9 @@
  * are mostly equal and compress well. 100 instances after 100,000 random changes take 0.85 MB.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { noteStreamed } from '../../../base/src/buffer-garbage.ts';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { noteStreamed } from '@holdfast/base/files';
+import { SLOTS, type Member } from '@holdfast/sessions/protocol';
 import { decodeTable, encodeTable, NOBODY, type EncodedTable, damaged } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
 
 export interface CompactTable extends EncodedTable {

@@ -1,5 +1,5 @@
 /** The input of the handoff planner: a service's table and the state of its instances. */
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import type { Member } from '@holdfast/sessions/protocol';
 import type { ReplicatedTable } from './replicated-table.ts';
 import type { BatchLimits } from './batch-size.ts';
 import { draftOf, type TableDraft } from './table-draft.ts';

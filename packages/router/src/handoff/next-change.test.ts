@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeHandoffTable, encodeHandoffTable } from '../../../sessions/src/protocol/table-form.ts';
+import { decodeHandoffTable, encodeHandoffTable, SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, slotCounts } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { assignmentOf, type Assignment } from '../../test/assignment.ts';
 import { toWireTable, type ReplicatedTable } from './replicated-table.ts';
 import { decodeStored, encodeStored } from './stored-table.ts';

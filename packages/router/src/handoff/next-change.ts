@@ -15,7 +15,7 @@
  * and its successor has all the sessions.
  */
 import assert from 'node:assert/strict';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import type { Member } from '@holdfast/sessions/protocol';
 import { NOBODY } from '../owner-table.ts';
 import { tableFromDraft } from './table-draft.ts';
 import { replaceLost, type PublishChange } from './replace-lost.ts';

@@ -1,11 +1,14 @@
 /** The controller's client for the handoff protocol, which docs/internals/session-handoff-protocol.md describes. */
 import { Agent } from 'node:http';
 import * as z from 'zod';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { errorCode, OperationError } from '../../../base/src/errors.ts';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
-import { sendMessage, type ProtocolResponse } from '../../../sessions/src/protocol/send-message.ts';
-import { isAboutEpoch, type TableEncodings } from '../../../sessions/src/protocol/table-encodings.ts';
+import { errorCode, OperationError, parseJson } from '@holdfast/base';
+import {
+  isAboutEpoch,
+  sendMessage,
+  type Member,
+  type ProtocolResponse,
+  type TableEncodings,
+} from '@holdfast/sessions/protocol';
 import { PollConnection } from './poll-connection.ts';
 
 /**

@@ -2,8 +2,8 @@
  * Removes lost members from an owner table. The backup owner is promoted if the owner has exited, or if the owner is
  * unresponsive and the backup owner has all the sessions.
  */
-import { listed } from '../../../base/src/format.ts';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { listed } from '@holdfast/base/text';
+import type { Member } from '@holdfast/sessions/protocol';
 import { NOBODY } from '../owner-table.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
 import { tableFromDraft, ownersAt, type TableDraft } from './table-draft.ts';

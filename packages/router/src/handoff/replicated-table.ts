@@ -4,7 +4,7 @@
  * information about a slot is newer (docs/internals/session-handoff-protocol.md). Members are identified by run id, because a restarted instance
  * has lost all its sessions even though it keeps its id.
  */
-import type { Member, HandoffTable } from '../../../sessions/src/protocol/handoff-table.ts';
+import type { HandoffTable, Member } from '@holdfast/sessions/protocol';
 import type { OwnerTable } from '../owner-table.ts';
 
 export interface ReplicatedTable extends OwnerTable {

@@ -5,8 +5,7 @@
  * with an impossible epoch counts as no response, because it would use up epochs, and users would wait for an instance
  * that never accepts a table.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { untilTick } from '../../../base/src/sleep.ts';
+import { OperationError, untilTick } from '@holdfast/base';
 import {
   fetchTableEpoch,
   isConnectionRefused,

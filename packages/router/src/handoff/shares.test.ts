@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { draftOf, type TableDraft } from './table-draft.ts';
 import { chooseMove, evenShares, fill } from './shares.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 function draftFor(names: number): TableDraft {
   const members = Array.from({ length: names }, (_, n) => {

@@ -3,7 +3,7 @@
  * with its exact share rounded up or down, and no slot moves unnecessarily. Members are identified by their index in a
  * draft.
  */
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { assignFreeSlots, slotsOfShortestRanges, rangesOf } from '../tables/range-assignment.ts';
 import type { TableDraft } from './table-draft.ts';
 

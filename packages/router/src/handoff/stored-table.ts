@@ -3,7 +3,7 @@ import {
   decodeHandoffTable,
   encodeHandoffTable,
   type EncodedHandoffTable,
-} from '../../../sessions/src/protocol/table-form.ts';
+} from '@holdfast/sessions/protocol';
 import { decodeTable, encodeTable, type EncodedTable, type OwnerTable } from '../owner-table.ts';
 import { decodeCompact } from './compact-table.ts';
 import { fromWireTable, isReplicated, toWireTable, type ReplicatedTable } from './replicated-table.ts';

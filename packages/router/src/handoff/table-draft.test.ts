@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyChanges, encodeChanges } from '../../../sessions/src/protocol/table-changes.ts';
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
+import { applyChanges, SLOTS, type Member } from '@holdfast/sessions/protocol';
+import { encodeChanges } from '@holdfast/sessions/testing';
 import { tableAfterHandoff } from './after-handoff.ts';
 import { fromWireTable, toWireTable, type ReplicatedTable } from './replicated-table.ts';
 import { draftOf, tableFromDraft } from './table-draft.ts';

@@ -1,7 +1,6 @@
 /** Builds the next owner table from the previous one and a draft of the new assignment. Pure. */
-import type { Member } from '../../../sessions/src/protocol/handoff-table.ts';
+import { SLOTS, type Member } from '@holdfast/sessions/protocol';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
 
 /** A mutable assignment of slots. The members of the previous table come first and keep their indexes. */

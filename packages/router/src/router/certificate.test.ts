@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../base/src/errors.ts';
-import { makeCertificate } from '../../../testing/src/certificates.ts';
+import { UserError } from '@holdfast/base';
+import { makeCertificate } from '@holdfast/testing/certificates';
 import { expiryWarning, readCertificate } from './certificate.ts';
 
 const SOURCE = 'the secret "shop-tls"';

@@ -3,8 +3,7 @@
  * invalid certificate or a wrong key never replaces a working one.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { UserError } from '../../../base/src/errors.ts';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined, UserError } from '@holdfast/base';
 
 /** The keys of a kubernetes.io/tls Secret, which are also the file names on a machine. */
 export const CERTIFICATE_KEY = 'tls.crt';

@@ -1,7 +1,7 @@
 /** Validates a configuration file with HAProxy itself before it is used. */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
-import { errorCode, OperationError, UserError } from '../../../base/src/errors.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
 import { LOCAL_PEER } from './config/haproxy-config.ts';
 
 /** A check only parses the file and its maps, which takes a fraction of a second. */

@@ -8,8 +8,8 @@
  * Invariants: at most half of the instances that could take a request are ejected, so the last one never is. Only
  * instances that HAProxy balances over are ejected, which leaves out those of a canary and of a stateful service.
  */
-import { restartDelay, type Backoff } from '../../../base/src/backoff.ts';
-import { total } from '../../../base/src/latency-buckets.ts';
+import { restartDelay, type Backoff } from '@holdfast/base';
+import { total } from '@holdfast/base/metrics';
 import type { ObservedBackend } from './runtime/haproxy-router.ts';
 import type { ObservedServer } from './runtime/runtime-replies.ts';
 

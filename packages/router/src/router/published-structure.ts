@@ -3,8 +3,7 @@
  * ConfigMap. It has no servers, because routers watch the endpoints themselves.
  */
 import * as z from 'zod';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError, parseJson } from '@holdfast/base';
 import { type ReplicatedTable } from '../handoff/replicated-table.ts';
 import { decodeStored } from '../handoff/stored-table.ts';
 import { decodeTable, type OwnerTable } from '../owner-table.ts';

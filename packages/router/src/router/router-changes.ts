@@ -2,9 +2,8 @@
  * Applies changes to one HAProxy, on a machine or in a pod. It writes the files first and updates the running process
  * afterwards, so an HAProxy started from the files is correct at any moment.
  */
-import { OperationError } from '../../../base/src/errors.ts';
-import { CommandRefused, RouterUnreachable } from '../../../base/src/haproxy/runtime-socket.ts';
-import { sleepOrThrow } from '../../../base/src/sleep.ts';
+import { OperationError, sleepOrThrow } from '@holdfast/base';
+import { CommandRefused, RouterUnreachable } from '@holdfast/base/haproxy';
 import type { OwnerTable } from '../owner-table.ts';
 import { checkConfig } from './check-config.ts';
 import type { BackendSpec, RouterSpec } from './config/router-spec.ts';

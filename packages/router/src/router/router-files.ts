@@ -2,14 +2,14 @@
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { readIfThere } from '../../../base/src/files.ts';
+import { readIfThere } from '@holdfast/base/files';
+import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from '@holdfast/sessions/protocol';
 import type { OwnerTable } from '../owner-table.ts';
 import { haproxyConfig } from './config/haproxy-config.ts';
 import { isRouteMapFile, routeMap, type RouteMap } from './config/route-map.ts';
 import type { RouterSpec } from './config/router-spec.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './config/router-tls.ts';
-import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from '../../../sessions/src/protocol/percent-decoding.ts';
 import { GRPC_SCRIPT, GRPC_SCRIPT_FILE } from './config/grpc-status.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';

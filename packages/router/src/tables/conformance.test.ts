@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { movedSlots, NOBODY, ownerOfSlot, slotCounts, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { OWNER_TABLES } from './make-table.ts';
 import { equallyWeighted, MAX_WEIGHT, type MakeTable, type WeightedMember } from './member.ts';
 

@@ -7,8 +7,8 @@
  * Members take turns in name order, offset and skip are the XXH64 of the name with seeds 0 and 1, and a member's turns
  * are proportional to its weight relative to the largest.
  */
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 

@@ -1,5 +1,5 @@
 /** The four owner table algorithms, by their names in the file. */
-import { defined } from '../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import type { TableKind } from '../options.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { maglevTable } from './maglev.ts';

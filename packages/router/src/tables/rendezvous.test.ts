@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { decodeTable, encodeTable, movedSlots, type OwnerTable } from '../owner-table.ts';
 import type { WeightedMember } from './member.ts';
 import { rendezvousTable } from './rendezvous.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 /** The members at each step of a history, as weights for six names. 0 means absent. */
 const histories = fc.array(fc.array(fc.constantFrom(0, 1, 1, 3, 100), { minLength: 6, maxLength: 6 }), {

@@ -10,8 +10,8 @@
  * logarithm. If a slot's owner in the active table is still a member, no earlier member can beat it, so it is only
  * compared with members that are new or reweighted. The result equals a table built from scratch.
  */
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { ownerOfSlot } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { equallyWeighted, inOrder } from './member.ts';
 import { ringPoints, ringTable } from './ring.ts';
 

@@ -7,8 +7,8 @@
  * between two slots win nothing, so from about 400 members the table is less even than the underlying ring.
  */
 import { hash } from 'node:crypto';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 
 const HASHES_PER_MEMBER = 40;

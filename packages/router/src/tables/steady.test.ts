@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { movedSlots, NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { equallyWeighted, type MakeTable, type WeightedMember } from './member.ts';
 import { steadyTable } from './steady.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `login-${n + 1}`);
 

@@ -6,8 +6,8 @@
  * surplus, go to the members below their share. Shares are rounded up first for the members that would otherwise lose a
  * slot, which minimizes moves, and then by largest remainder, as in Hamilton's apportionment method.
  */
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
-import { SLOTS } from '../../../sessions/src/protocol/slot.ts';
 import { eachRange, type SlotRange } from '../slot-range.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { assignFreeSlots, shortestRanges } from './range-assignment.ts';

@@ -1,5 +1,5 @@
 /** Checks a running instance, in any language, against the rules of docs/internals/session-handoff-protocol.md. */
-import { OperationError, UserError } from '../../../base/src/errors.ts';
+import { OperationError, UserError } from '@holdfast/base';
 import { firstRules, tableRules } from './interface-rules.ts';
 import { CheckPeer } from './check-peer.ts';
 import { requestRules } from './request-rules.ts';

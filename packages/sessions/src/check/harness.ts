@@ -1,9 +1,7 @@
 /** The harness for protocol checks. It acts as the controller for the checked instance and its peer. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { pollUntil } from '../../../base/src/poll.ts';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError, parseJson, pollUntil } from '@holdfast/base';
 import { SLOTS, slotOf } from '../protocol/slot.ts';
 import { encodeHandoffTable } from '../protocol/table-form.ts';
 import { NOBODY, type Member, type HandoffTable, type SlotAssignment } from '../protocol/handoff-table.ts';

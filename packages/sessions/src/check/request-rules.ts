@@ -1,5 +1,5 @@
 /** The rules about user requests: acknowledged writes are kept, and only one instance serves a user. */
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { ProtocolRule } from './rule.ts';
 import { expectSame, RuleBroken, until, type CheckResponse, type CheckHarness } from './harness.ts';
 

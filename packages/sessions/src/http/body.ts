@@ -1,8 +1,8 @@
 /** Reads the protocol's request bodies as streams, with a size limit. */
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
-import { OperationError } from '../../../base/src/errors.ts';
-import { lines } from '../../../base/src/lines.ts';
+import { OperationError } from '@holdfast/base';
+import { lines } from '@holdfast/base/files';
 
 /** The size limit of one request body. */
 export const BODY_BYTES = 64 * 1024 * 1024;

@@ -5,7 +5,7 @@
  */
 import type { ClientRequest } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { socketHost } from '../../../base/src/host-and-port.ts';
+import { socketHost } from '@holdfast/base/network';
 
 /** A peer is probed after it has sent nothing for this long. */
 const QUIET_MS = 2000;

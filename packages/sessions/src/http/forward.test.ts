@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent, createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
+import { hostAndPort } from '@holdfast/base/network';
 import { forward } from './forward.ts';
 import { DeadPeerDetector } from './dead-peers.ts';
 

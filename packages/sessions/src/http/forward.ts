@@ -2,7 +2,7 @@
 import { request as send, type Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
-import { socketHost } from '../../../base/src/host-and-port.ts';
+import { socketHost } from '@holdfast/base/network';
 import type { DeadPeerDetector } from './dead-peers.ts';
 import { respondWithText, refuseUpgrade } from '../unavailable.ts';
 

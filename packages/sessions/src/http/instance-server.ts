@@ -1,7 +1,7 @@
 /** The handoff API for the controller and other instances. It has its own port, which the router never exposes. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { slotOf } from '../protocol/slot.ts';
 import { jsonLines, parse, readText, BodyTooLargeError } from './body.ts';
 import type { CarriedSession, ReplicationResponse, SessionImport } from '../messages.ts';

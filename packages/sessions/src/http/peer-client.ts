@@ -1,8 +1,7 @@
 /** The HTTP client for other instances. Every failure counts as a missing response, which the protocol tolerates. */
 import { Agent } from 'node:http';
+import { parseJson, valueAt } from '@holdfast/base';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
-import { parseJson } from '../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../base/src/raw-value.ts';
 import { parse } from './body.ts';
 import { sendMessage, type ProtocolResponse } from '../protocol/send-message.ts';
 import { isAboutEpoch, type TableEncodings } from '../protocol/table-encodings.ts';

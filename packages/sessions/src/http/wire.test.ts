@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { jsonLines } from './body.ts';
 import { copyLines, importLines, readCopy, readImport } from './wire.ts';
 

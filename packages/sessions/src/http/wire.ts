@@ -1,5 +1,5 @@
 /** Encodes and decodes copies and imports as NDJSON, as docs/internals/session-handoff-protocol.md specifies. */
-import { OperationError } from '../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import type { CarriedSession, ReplicationMessage, ReplicationEntry, SessionImport } from '../messages.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 /** The optional `POST /find` of the handoff protocol, which asks an owner whether it has a user's session. */
-import { parseJson } from '../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 
 interface FindRequest {
   readonly method: string;

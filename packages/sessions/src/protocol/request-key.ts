@@ -4,8 +4,8 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
+import { UserError } from '@holdfast/base';
 import type { UserKey } from './options.ts';
-import { UserError } from '../../../base/src/errors.ts';
 import { userKeyOf } from './user-key.ts';
 import { slotOf } from './slot.ts';
 

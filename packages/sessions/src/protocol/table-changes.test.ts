@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { encoded, nextTable, NO_TABLE, type TestTable } from '../../test/support/table.ts';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { SLOTS } from './slot.ts';
 import { applyChanges, encodeChanges } from './table-changes.ts';
 import { decodeHandoffTable } from './table-form.ts';

@@ -3,8 +3,7 @@
  * waiting, so frequent changes use the deltas in `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { isMap } from '../../../base/src/raw-value.ts';
-import { OperationError } from '../../../base/src/errors.ts';
+import { isMap, OperationError } from '@holdfast/base';
 import { SLOTS } from './slot.ts';
 import { NOBODY, type Member, type HandoffTable } from './handoff-table.ts';
 

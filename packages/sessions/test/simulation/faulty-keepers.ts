@@ -1,9 +1,5 @@
 /** Keepers that each break one rule. The history checker must catch every one. */
-import type {
-  ReplicationMessage,
-  ReplicationResponse,
-  SessionImport,
-} from '../../src/messages.ts';
+import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../../src/messages.ts';
 import type {
   Admission,
   MayRespond,

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { FAULTY } from './faulty-keepers.ts';
 import { KEYS, simulate, type SimulationOptions } from './simulation.ts';
 

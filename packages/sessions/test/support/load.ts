@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TestCluster } from './cluster.ts';
-import { LoadLoop } from '../../../testing/src/load-loop.ts';
+import { LoadLoop } from '@holdfast/testing/load-loop';
 
 const REQUEST_MS = 120_000;
 /** A user's pause between requests. Without it, the load would starve the handoff of CPU. */

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fixture } from '../../../testing/src/programs.ts';
+import { fixture } from '@holdfast/testing/programs';
 import type { Target } from './target.ts';
 
 const START_MS = 120_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { inSoak } from '../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { parseApp } from '../parse.ts';
 import { kubernetesSchedule } from './schedule-syntax.ts';
 import { nextTick } from './ticks.ts';

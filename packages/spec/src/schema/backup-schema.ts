@@ -1,8 +1,8 @@
 /** The schema of `backup`. */
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
-import { parseDuration } from '../../../base/src/units.ts';
-import { BUCKET_URLS, LOCATION_PATTERN } from '../../../backup/src/store/location.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '@holdfast/backup/options';
+import { parseDuration } from '@holdfast/base/text';
 import {
   cronSchedule,
   durationWithin,

@@ -1,5 +1,6 @@
 /** The schemas of `database`, `ledger` and `migrations`. */
 import * as z from 'zod';
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
 import type { SettingInFile } from '../database-settings.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
@@ -20,7 +21,6 @@ import {
   wholeNumber,
 } from './schema-terms.ts';
 import { replicasSource, secretKey, secretName, urlSource } from './value-source.ts';
-import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
 
 const settingName = text("the name of one of MariaDB's system variables, such as max_connections", {
   pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { entriesOf, isMap, keysOf, valueAt } from '@holdfast/base';
 import { appJsonSchema, knownKeys } from './json-schema.ts';
-import { entriesOf, isMap, keysOf, valueAt } from '../../../base/src/raw-value.ts';
 
 const LOGIC: readonly string[] = ['allOf', 'anyOf', 'oneOf', 'not'];
 

@@ -1,6 +1,6 @@
 /** The schema of `holdfast.yaml` for editors and other tools. */
 import * as z from 'zod';
-import { keysOf, valueAt } from '../../../base/src/raw-value.ts';
+import { keysOf, valueAt } from '@holdfast/base';
 import { appFileSchema } from './app-schema.ts';
 
 /**

@@ -3,9 +3,7 @@
  * fails.
  */
 import { Cron } from 'croner';
-import { portableSchedule, scheduleFault } from '../jobs/schedule-syntax.ts';
-import * as z from 'zod';
-import { orUndefined } from '../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
 import {
   CPU_PATTERN,
   DURATION_PATTERN,
@@ -15,7 +13,9 @@ import {
   parseSize,
   PERCENT_PATTERN,
   SIZE_PATTERN,
-} from '../../../base/src/units.ts';
+} from '@holdfast/base/text';
+import { portableSchedule, scheduleFault } from '../jobs/schedule-syntax.ts';
+import * as z from 'zod';
 
 /** Linux limits one environment variable to 128 KiB, including its name. */
 const LONGEST_VARIABLE = 100_000;

@@ -1,6 +1,6 @@
 /** The schema of a value's source, which is a map with exactly one kind of source. */
 import * as z from 'zod';
-import { isMap } from '../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
 import {
   absolutePath,
   filePath,

@@ -3,11 +3,11 @@
  * has only the keys of its topology. It reads the raw data, so that these findings are reported together with the
  * schema's. Values that the schema rejects anyway are skipped. Pure.
  */
-import { nearestName } from '../../../base/src/nearest-name.ts';
-import { entriesOf, isMap, keysOf, valueAt } from '../../../base/src/raw-value.ts';
-import { isBucket, vendorOf } from '../../../backup/src/store/location.ts';
+import { isBucket, vendorOf } from '@holdfast/backup/options';
+import { entriesOf, isMap, keysOf, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
 import { database as databaseSchema } from '../schema/database-schema.ts';
-import { isFreeDatabaseName } from '../../../mariadb/src/system-databases.ts';
 import { placementShape } from '../schema/placement-schema.ts';
 import type { ValidationFinding } from './finding.ts';
 import { refusedSettings } from './refused-settings.ts';

@@ -3,11 +3,11 @@
  * existing variable, and they must not form a cycle. Sharing is explicit, because values matched by variable name would
  * be shared by accident. Pure.
  */
+import { entriesOf, keysOf, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
 import { DATABASE_PARTS } from '../database-variables.ts';
 import { unknownService } from './cross-field.ts';
 import type { ValidationFinding } from './finding.ts';
-import { nearestName } from '../../../base/src/nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from '../../../base/src/raw-value.ts';
 
 interface Variable {
   readonly service: string;

@@ -3,8 +3,8 @@
  * their values depends on its version, so a real server decides that (database/settings/check-settings.ts). That check
  * takes only a variable's full name, so no abbreviation gets past this list. Pure.
  */
-import { entriesOf, valueAt } from '../../../base/src/raw-value.ts';
-import { namesLike, settingName, settingNumber } from '../../../mariadb/src/settings/setting-notation.ts';
+import { entriesOf, valueAt } from '@holdfast/base';
+import { namesLike, settingName, settingNumber } from '@holdfast/mariadb/options';
 import { settingText, type SettingInFile } from '../database-settings.ts';
 import type { ValidationFinding } from './finding.ts';
 

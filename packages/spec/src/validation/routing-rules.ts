@@ -1,7 +1,6 @@
 /** Cross-field validation of host routes, redirects, rate limits, certificates, the Ingress and the Gateway. Pure. */
-import { nearestName } from '../../../base/src/nearest-name.ts';
-import { entriesOf, isMap, keysOf, valueAt } from '../../../base/src/raw-value.ts';
-import type { RequestMatch } from '../../../router/src/options.ts';
+import { entriesOf, isMap, keysOf, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
 import {
   byPrecedence,
   coversHost,
@@ -9,7 +8,8 @@ import {
   isWildcard,
   matches,
   parseMatch,
-} from '../../../router/src/request-match.ts';
+  type RequestMatch,
+} from '@holdfast/router/options';
 import type { ValidationFinding } from './finding.ts';
 
 /** Returns the findings in a file's raw data. */

@@ -3,10 +3,10 @@
  * found. Follow-up errors are dropped, such as a missing `run` when the file has `rnu`.
  */
 import type * as z from 'zod';
+import { describeFound, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
 import type { ValidationFinding } from './finding.ts';
 import { knownKeys } from '../schema/json-schema.ts';
-import { nearestName } from '../../../base/src/nearest-name.ts';
-import { describeFound, valueAt } from '../../../base/src/raw-value.ts';
 
 type Issue = z.core.$ZodIssue;
 

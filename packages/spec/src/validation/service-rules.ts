@@ -2,7 +2,7 @@
  * The rules for a service's process, health checks, ports, mounts and dependencies. They read the model, so they run only
  * after the schema has passed. Pure.
  */
-import { valueAt } from '../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import type { App, Resources, Service } from '../model.ts';
 import { hasSqlProxy, SQL_PROXY_PORTS, USUAL_DATABASE_PORT } from '../service-access.ts';
 import { portsOf } from '../service-variables.ts';

@@ -1,5 +1,6 @@
 /** Checks that each `variable` and `template` names a variable that the service has on both platforms. Pure. */
-import { nearestName } from '../../../base/src/nearest-name.ts';
+import { nearestName } from '@holdfast/base/text';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { DATABASE_PARTS, getsDatabaseParts } from '../database-variables.ts';
 import type { App, Service } from '../model.ts';
 import { hasDatabaseAccount, ledgerAccessOf } from '../service-access.ts';
@@ -10,7 +11,6 @@ import {
   templatesOf,
   variablesIn,
 } from '../service-variables.ts';
-import { hasSeveralServers } from '../../../mariadb/src/several-servers.ts';
 import type { ValidationFinding } from './finding.ts';
 
 export function templateFindings(app: App, service: Service): ValidationFinding[] {

@@ -1,5 +1,5 @@
 /** The procedures with which the SQL proxy asks a server what only the administrator may find out. They change nothing. */
-import { adminUser, hexText, quotedName } from '../../../mariadb/src/accounts.ts';
+import { adminUser, hexText, quotedName } from '@holdfast/mariadb';
 import { READERS } from '../state/result-reads.ts';
 
 export const STORED_CODE = 'mysql.holdfast_stored_code';

@@ -1,6 +1,6 @@
 /** A proxy's side of the news: it follows one agent, and keeps that server's route up to date. */
 import { PassThrough } from 'node:stream';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { isUsable } from './news-feed.ts';
 import type { News, NewsSource, Report } from './news.ts';
 import { newRoute, type Route } from './route-table.ts';

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import type { Access, News, NewsSource, Offer, Report } from './news.ts';
 
 /** All values are in ms. */

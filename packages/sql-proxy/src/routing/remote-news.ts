@@ -1,11 +1,9 @@
 /** Carries the news between an agent and a proxy over HTTP. It contains no secrets. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { client } from '../../../base/src/calls/client.ts';
-import { httpListener, overHttp } from '../../../base/src/calls/http.ts';
-import { only, serve } from '../../../base/src/calls/serve.ts';
-import { isSameSecret } from '../../../base/src/digest.ts';
-import type { Account } from '../../../mariadb/src/accounts.ts';
-import { PROOF_HEADER } from '../../../mariadb/src/activity/watch-request.ts';
+import { isSameSecret } from '@holdfast/base';
+import { client, httpListener, only, overHttp, serve } from '@holdfast/base/calls';
+import type { Account } from '@holdfast/mariadb';
+import { PROOF_HEADER } from '@holdfast/mariadb/activity';
 import { NEWS_PATH, newsProof, type AgentAddress, type NewsSource } from './news.ts';
 
 const MAX_MESSAGE_BYTES = 1024;

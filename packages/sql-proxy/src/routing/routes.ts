@@ -1,7 +1,6 @@
 /** Keeps a link to each of the database's agents, and tells the sessions when their routes may have changed. */
-import { messageOf } from '../../../base/src/errors.ts';
-import { hostAndPort } from '../../../base/src/host-and-port.ts';
-import type { Log } from '../../../base/src/log.ts';
+import { messageOf, type Log } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
 import { AgentLink } from './agent-link.ts';
 import type { AgentAddress, NewsSource, Role } from './news.ts';
 import { choose, isSilent, verdictOf, type Route, type Verdict } from './route-table.ts';

@@ -1,5 +1,5 @@
 /** Hides what is not code in a statement, so that a regular expression can search the rest. Pure. */
-import { plainEnd, tokenAt } from '../../../mariadb/src/sql/lexer.ts';
+import { plainEnd, tokenAt } from '@holdfast/mariadb/sql';
 
 const NO_ESCAPES = { single: false, double: false };
 const VERSION = /\d{5,6}/y;

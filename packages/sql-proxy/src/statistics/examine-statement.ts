@@ -3,9 +3,9 @@
  * would change what `FOUND_ROWS()` and the like return there. MariaDB tells a client nothing about the rows that it has examined, so a
  * quick read is run a second time, in a read-only transaction.
  */
-import { total } from '../../../base/src/latency-buckets.ts';
-import { hexText } from '../../../mariadb/src/accounts.ts';
-import type { Examination, PlanStep } from '../../../mariadb/src/activity/query-figures.ts';
+import { total } from '@holdfast/base/metrics';
+import { hexText } from '@holdfast/mariadb';
+import type { Examination, PlanStep } from '@holdfast/mariadb/activity';
 import { copySettings } from '../moving/restore-state.ts';
 import { withOwnConnection } from '../own-connection.ts';
 import { COMMAND, Fields, resultRows, textValues } from '../protocol/packets.ts';

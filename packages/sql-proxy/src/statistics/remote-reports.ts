@@ -1,7 +1,6 @@
 /** Carries a pod's statistics to the agents, which outlive the pod. Each agent gets all of them, so a failover loses none. */
-import { sendRequest } from '../../../base/src/http-request.ts';
-import type { StatementReport } from '../../../mariadb/src/activity/query-figures.ts';
-import { PROOF_HEADER } from '../../../mariadb/src/activity/watch-request.ts';
+import { sendRequest } from '@holdfast/base/network';
+import { PROOF_HEADER, type StatementReport } from '@holdfast/mariadb/activity';
 import { newsProof, type AgentAddress } from '../routing/news.ts';
 
 export const STATEMENTS_PATH = '/statements';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { randomFrom } from '../../../testing/src/random.ts';
-import type { ReportedStatement } from '../../../mariadb/src/activity/query-figures.ts';
+import type { ReportedStatement } from '@holdfast/mariadb/testing';
+import { randomFrom } from '@holdfast/testing/random';
 import { command, COMMAND } from '../protocol/packets.ts';
 import { CommandReader } from '../read-command.ts';
 import type { SessionView } from '../session-host.ts';

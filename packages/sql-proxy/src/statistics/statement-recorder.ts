@@ -1,13 +1,14 @@
 /** Counts the statements that pass through the proxy, by their shape. It keeps no value beyond the statement's end. */
-import { ownerOf } from '../../../mariadb/src/activity/connections.ts';
 import {
   bucketOf,
   noFigures,
+  ownerOf,
+  READ_LENGTH,
+  statementShape,
   type Examination,
   type Figures,
   type StatementReport,
-} from '../../../mariadb/src/activity/query-figures.ts';
-import { READ_LENGTH, statementShape } from '../../../mariadb/src/activity/statement-shape.ts';
+} from '@holdfast/mariadb/activity';
 import type { ClientCommand } from '../read-command.ts';
 import { HEADER, STATUS } from '../protocol/packets.ts';
 import type { SessionView } from '../session-host.ts';

@@ -1,6 +1,6 @@
 /** One line of a volume's listing. docs/internals/backup-format.md describes it. Pure. */
 
-import { printable } from '../../../../base/src/format.ts';
+import { printable } from '@holdfast/base/text';
 
 export interface FileEntry {
   /** The last two are names whose content is not known. */

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { lstat, open, readlink, realpath, type FileHandle } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import { errorCode } from '../../../../base/src/errors.ts';
+import { errorCode } from '@holdfast/base';
 import { isReserved, type FileEntry } from './file-entry.ts';
 import type { FolderWatch } from './folder-watch.ts';
 

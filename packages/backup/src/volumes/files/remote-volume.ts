@@ -1,12 +1,10 @@
 /** The files of a volume behind its agent, which `volume-api.ts` serves. */
 import { Agent } from 'node:https';
 import { Readable } from 'node:stream';
-import { client } from '../../../../base/src/calls/client.ts';
-import { overHttp } from '../../../../base/src/calls/http.ts';
-import { only } from '../../../../base/src/calls/serve.ts';
-import { messageOf, OperationError } from '../../../../base/src/errors.ts';
-import { printable } from '../../../../base/src/format.ts';
-import { groupTls } from '../../../../mariadb-ha/src/agent/group-tls.ts';
+import { messageOf, OperationError } from '@holdfast/base';
+import { client, only, overHttp } from '@holdfast/base/calls';
+import { printable } from '@holdfast/base/text';
+import { groupTls } from '@holdfast/mariadb-ha/agent';
 import type { FileEntry } from './file-entry.ts';
 import type { ScannedPiece } from './pieces.ts';
 import type { ScanQuery, VolumeFiles } from './volume-files.ts';

@@ -1,10 +1,9 @@
 /** Serves the files of a volume to the backup pod. Both sides authenticate with the database's certificate. */
 import { createServer, type Server } from 'node:https';
 import { json } from 'node:stream/consumers';
-import { withoutGarbage } from '../../../../base/src/buffer-garbage.ts';
-import { httpListener } from '../../../../base/src/calls/http.ts';
-import { only, serve } from '../../../../base/src/calls/serve.ts';
-import { groupTls } from '../../../../mariadb-ha/src/agent/group-tls.ts';
+import { httpListener, only, serve } from '@holdfast/base/calls';
+import { withoutGarbage } from '@holdfast/base/files';
+import { groupTls } from '@holdfast/mariadb-ha/agent';
 import { PLAIN_METHODS, type VolumeCalls } from './remote-volume.ts';
 import type { VolumeFiles } from './volume-files.ts';
 

@@ -13,7 +13,7 @@ import {
   symlink,
   writeFile,
 } from 'node:fs/promises';
-import { errorCode } from '../../../../base/src/errors.ts';
+import { errorCode } from '@holdfast/base';
 import { isReserved, type FileEntry } from './file-entry.ts';
 import { bytePath } from './read-folder.ts';
 

@@ -1,7 +1,7 @@
 /** Stores pieces of files under a name that follows from their content, so that each is uploaded once. */
 import { createHash } from 'node:crypto';
-import { noteStreamed } from '../../../../base/src/buffer-garbage.ts';
-import { sha256, shortDigest } from '../../../../base/src/digest.ts';
+import { sha256, shortDigest } from '@holdfast/base';
+import { noteStreamed } from '@holdfast/base/files';
 import { unlessDamaged, DamagedArchive, type Archive } from '../../archive/archive.ts';
 import { compressed, damageBehind, decompressed } from '../../archive/sealing.ts';
 import type { FileEntry } from '../files/file-entry.ts';

@@ -1,5 +1,5 @@
 /** Stores large files in the background, so that no snapshot waits for one. Until a file is stored, snapshots have its former version. */
-import { messageOf } from '../../../../base/src/errors.ts';
+import { messageOf } from '@holdfast/base';
 import { isUntouched, pathText, type FileEntry } from '../files/file-entry.ts';
 import { unknownEntry } from '../files/read-folder.ts';
 import type { VolumeFiles } from '../files/volume-files.ts';

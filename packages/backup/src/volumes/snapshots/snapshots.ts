@@ -1,7 +1,6 @@
 /** Reads and writes snapshots. A listing is stored in chunks too, so a snapshot costs only the pieces that have changed. */
-import { sha256 } from '../../../../base/src/digest.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { printable } from '../../../../base/src/format.ts';
+import { OperationError, sha256 } from '@holdfast/base';
+import { printable } from '@holdfast/base/text';
 import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { comparePaths, entryLine, parseEntry, type FileEntry, type Listing } from '../files/file-entry.ts';
 import { OpenFolders } from '../files/listings.ts';

@@ -1,6 +1,6 @@
 /** Stores the content of one file while an application may be changing it. */
 import { createHash } from 'node:crypto';
-import { sleep } from '../../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { isUntouched, type FileEntry } from '../files/file-entry.ts';
 import type { Tree, VolumeFiles } from '../files/volume-files.ts';
 import { inChunks, writeChunk, type ChunkTarget } from './chunks.ts';

@@ -1,8 +1,7 @@
 /** Stores the files of a volume. What the previous snapshot has is neither read nor written again. */
 import pLimit from 'p-limit';
-import { sha256 } from '../../../../base/src/digest.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { counted, megabytes } from '../../../../base/src/format.ts';
+import { OperationError, sha256 } from '@holdfast/base';
+import { counted, megabytes } from '@holdfast/base/text';
 import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { comparePaths, isUntouched, pathText, type FileEntry } from '../files/file-entry.ts';
 import { mapAhead } from '../files/listings.ts';

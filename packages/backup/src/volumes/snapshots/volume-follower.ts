@@ -1,6 +1,6 @@
 /** Keeps the archive's copy of one volume up to date, one scan at a time. */
 import pLimit from 'p-limit';
-import { messageOf, OperationError } from '../../../../base/src/errors.ts';
+import { messageOf, OperationError } from '@holdfast/base';
 import type { VolumeCheck } from '../../archive/format.ts';
 import type { VolumeFiles, Volumes } from '../files/volume-files.ts';
 import { LargeFiles } from './large-files.ts';

@@ -1,11 +1,9 @@
 /** The database's servers, its failover readiness, the migrations, and what can be restored. */
 import type { VNode } from 'preact';
-import { siteFacts } from '../../../../backup/src/site/site-text.ts';
-import { duration, firstLine } from '../../../../base/src/format.ts';
-import { comparisonCondition } from '../../../../engine/src/controller/comparison-condition.ts';
-import type { FailoverReadiness } from '../../../../mariadb-ha/src/cluster/failover-readiness.ts';
-import type { ComparisonStatus, Difference } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
-import type { MemberStatus } from '../../../../engine/src/platform/status.ts';
+import { siteFacts } from '@holdfast/backup/status';
+import { duration, firstLine } from '@holdfast/base/text';
+import { comparisonCondition, type MemberStatus } from '@holdfast/engine/status';
+import type { ComparisonStatus, Difference, FailoverReadiness } from '@holdfast/mariadb-ha/status';
 import type { Snapshot } from '../../view.ts';
 import { Connections } from '../connections.tsx';
 import { Bar, Card, Empty, Failure, serverState, State } from '../parts.tsx';

@@ -1,8 +1,8 @@
 /** Follows the logs, and filters them by source and text. */
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { messageOf } from '../../../../base/src/errors.ts';
-import { counted } from '../../../../base/src/format.ts';
+import { messageOf } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
 import { matchesSearch, SHOWN_LINES } from '../../log-search.ts';
 import type { LogBatch, LogSearch, NumberedLine, Snapshot } from '../../view.ts';
 import { request, usePoll } from '../api.ts';

@@ -1,7 +1,7 @@
 /** Problems first, then the current traffic and the diagram. */
 import type { VNode } from 'preact';
-import { counted } from '../../../../base/src/format.ts';
-import type { JobStatus } from '../../../../engine/src/platform/job-status.ts';
+import { counted } from '@holdfast/base/text';
+import type { JobStatus } from '@holdfast/engine/status';
 import type { Series, Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Canary } from '../canary.tsx';

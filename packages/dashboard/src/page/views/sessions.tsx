@@ -1,7 +1,7 @@
 /** Who owns which share of the users, and where one user is. */
 import type { VNode } from 'preact';
-import { counted, duration } from '../../../../base/src/format.ts';
-import type { InstanceStatus, ServiceStatus } from '../../../../engine/src/platform/status.ts';
+import { counted, duration } from '@holdfast/base/text';
+import type { InstanceStatus, ServiceStatus } from '@holdfast/engine/status';
 import type { Snapshot } from '../../view.ts';
 import { FindUser } from '../find-user.tsx';
 import { number, percent } from '../format.ts';

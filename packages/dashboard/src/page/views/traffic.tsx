@@ -1,6 +1,6 @@
 /** The last hour's traffic, with the events that may explain it on the same time axis. */
 import type { VNode } from 'preact';
-import { HISTORY_SPAN } from '../../../../engine/src/platform/history.ts';
+import { HISTORY_SPAN } from '@holdfast/engine/status';
 import type { Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Chart } from '../chart.tsx';

@@ -1,8 +1,8 @@
 /** What the metrics server says, by node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
-import type { Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import type { KubeObject } from '@holdfast/kube';
+import type { Pod } from '@holdfast/kubernetes/drills';
 import { fullestOf } from './pod-usage.ts';
 
 const node = (name: string): KubeObject & { status: object } => ({

@@ -2,13 +2,9 @@
  * Reads the CPU and memory usage of an application's pods from the metrics server, which averages over the last
  * seconds.
  */
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
-import { quantity } from '../../../../kube/src/quantity.ts';
-import { APP_LABEL, SERVICE_LABEL } from '../../../../kubernetes/src/platform/objects/names.ts';
-import type { Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
-import { sqlProxyContainer } from '../../../../kubernetes/src/platform/observe/sql-proxy-container.ts';
+import { valueAt } from '@holdfast/base';
+import { quantity, RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
+import { APP_LABEL, SERVICE_LABEL, sqlProxyContainer, type Pod } from '@holdfast/kubernetes/drills';
 
 export interface PodUsage {
   readonly name: string;

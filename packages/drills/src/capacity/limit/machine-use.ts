@@ -1,5 +1,5 @@
 /** Computes resource usage from two samples of the machine's counters. Pure. */
-import type { MachineCounters, GroupCounters } from '../../../../base/src/process-usage.ts';
+import type { GroupCounters, MachineCounters } from '@holdfast/base/processes';
 
 export interface PartUse {
   readonly name: string;

@@ -1,8 +1,8 @@
 /** The limit is named from what was measured, also where others are on the machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { DatabaseUse } from '@holdfast/mariadb/activity';
 import type { StageResult } from '../../load/load.ts';
-import type { DatabaseUse } from '../../../../mariadb/src/activity/database-use.ts';
 import type { PartUse } from './machine-use.ts';
 import { describeLimit } from './limit.ts';
 import { nameLimit, type StageObservation } from './name-limit.ts';

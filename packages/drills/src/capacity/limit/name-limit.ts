@@ -1,7 +1,7 @@
 /** Identifies the bottleneck from the measurements of the stages that missed the target. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { DatabaseUse } from '@holdfast/mariadb/activity';
 import type { StageResult } from '../../load/load.ts';
-import type { DatabaseUse } from '../../../../mariadb/src/activity/database-use.ts';
 import type { MachineUse, PartUse } from './machine-use.ts';
 import type { ServiceLevel } from '../../load/scenario/scenario.ts';
 import type { Limit } from './limit.ts';

@@ -1,12 +1,11 @@
 /** Generates the load for `capacity` on this machine, and samples resource usage during each stage. */
 import { join } from 'node:path';
-import { defined } from '../../../../base/src/defined.ts';
-import { readMachine, type ProcessGroup } from '../../../../base/src/process-usage.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { findAppFolder } from '../../../../machine/src/client/app-folder.ts';
-import { DatabaseWatch } from '../../../../mariadb/src/activity/database-watch.ts';
-import { connectionOptions } from '../../../../mariadb/src/connection-url.ts';
+import { defined, sleep } from '@holdfast/base';
+import { readMachine, type ProcessGroup } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { findAppFolder } from '@holdfast/machine/drills';
+import { connectionOptions } from '@holdfast/mariadb';
+import { DatabaseWatch } from '@holdfast/mariadb/activity';
 import type { Load } from '../../load/load.ts';
 import { prepareMachineTest, type TestedApplication } from '../../load/machine/tested-application.ts';
 import type { StagePlan } from '../../load/messages.ts';

@@ -1,6 +1,6 @@
 /** Formats the result as a sentence. Pure. */
-import { counted } from '../../../../base/src/format.ts';
-import type { Database } from '../../../../spec/src/model.ts';
+import { counted } from '@holdfast/base/text';
+import type { Database } from '@holdfast/spec';
 import { describeLimit } from '../limit/limit.ts';
 import type { Measurement, TrialResult } from '../measure-capacity.ts';
 import type { ServiceLevel } from '../../load/scenario/scenario.ts';

@@ -1,5 +1,5 @@
 /** Formats the report for a terminal: the result, the latency curve, the resource usage and the advice. Pure. */
-import { percent, printable } from '../../../../base/src/format.ts';
+import { percent, printable } from '@holdfast/base/text';
 import { leftOutText } from '../../load/scenario/left-out.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import { describeLimit } from '../limit/limit.ts';

@@ -1,7 +1,7 @@
 /** The search with systems that are computed: how it finds their knee, whatever disturbs it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { seededRandom } from '../../../../base/src/seeded-random.ts';
+import { seededRandom } from '@holdfast/base';
 import type { Trial } from './likely-capacity.ts';
 import { nextTrial, type Capacity, type SearchOptions } from './search.ts';
 

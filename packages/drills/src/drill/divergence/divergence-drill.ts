@@ -2,21 +2,21 @@
  * Proves that a row which differs is found: on one server by the comparison of `database verify`, and in a restore by that of
  * `backup verify`. It changes only a table of its own, and needs no virtual users.
  */
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { DIVERGING, SECRET_CHANGE } from '../../../../backup/src/drill-table.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import type { AppClient, Target } from '../../../../client/src/app-client.ts';
-import type { ShowProgress } from '../../../../client/src/backup/backup-access.ts';
-import { connect, onPlatform } from '../../../../client/src/connect.ts';
-import { databaseHealth, type DatabaseHealth } from '../../../../client/src/database/health.ts';
-import { verifyServers } from '../../../../client/src/database/verify.ts';
-import { targetFlags } from '../../../../client/src/problems.ts';
-import { DRILL_SCHEMA } from '../../../../mariadb/src/accounts.ts';
-import type { ComparisonStatus } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
-import { comparisonSentence, isDiffering, progressText } from '../../../../mariadb-ha/src/verify/comparison-text.ts';
-import { connect as connectDatabase, disconnect } from '../../../../migrator/src/connection/connect.ts';
-import type { MemberStatus } from '../../../../engine/src/platform/status.ts';
+import { DIVERGING, SECRET_CHANGE } from '@holdfast/backup';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import { connect, onPlatform, targetFlags, type AppClient, type Target } from '@holdfast/client';
+import type { ShowProgress } from '@holdfast/client/backup';
+import { databaseHealth, verifyServers, type DatabaseHealth } from '@holdfast/client/database';
+import type { MemberStatus } from '@holdfast/engine/status';
+import { DRILL_SCHEMA } from '@holdfast/mariadb';
+import {
+  comparisonSentence,
+  isDiffering,
+  progressText,
+  type ComparisonStatus,
+} from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { connect as connectDatabase, disconnect } from '@holdfast/migrator';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import { judgeFirstProblem, type FirstProblem } from '../first-problem.ts';
 import { requireFreeSchema } from '../writes.ts';

@@ -1,8 +1,6 @@
 /** Judges what the comparisons have found in the table of `drill divergence`. Pure. */
-import { DIVERGING } from '../../../../backup/src/drill-table.ts';
-import type { DrillComparison } from '../../../../backup/src/verify/compare-drill.ts';
-import type { Difference } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
-import { differenceText } from '../../../../mariadb-ha/src/verify/comparison-text.ts';
+import { DIVERGING, type DrillComparison } from '@holdfast/backup';
+import { differenceText, type Difference } from '@holdfast/mariadb-ha/status';
 
 export interface Judgement {
   readonly found: readonly string[];

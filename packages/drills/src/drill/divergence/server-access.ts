@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../../../../engine/src/platform/status.ts';
+import type { MemberStatus } from '@holdfast/engine/status';
 
 /** What a platform provides below `AppClient`. */
 export interface ServerAccess {

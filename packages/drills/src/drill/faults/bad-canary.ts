@@ -1,9 +1,7 @@
 /** The `bad-canary` drill starts a canary that fails some requests, and expects Holdfast to roll it back on its own. */
 import { randomUUID } from 'node:crypto';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import type { RolloutStatus } from '../../../../engine/src/platform/rollout-status.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
-import { DRILL_PHASE_MS } from '../../../../engine/src/scaling/canary/drill-canary.ts';
+import { pollUntil } from '@holdfast/base';
+import { DRILL_PHASE_MS, type RolloutStatus, type Status } from '@holdfast/engine/status';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from './fault.ts';
 
 /** @throws DrillNotApplicable */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Status } from '../../../../engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
 import { databaseFault } from './database.ts';
 import type { ActiveDrill } from './fault.ts';
 

@@ -1,11 +1,11 @@
 /** The database faults. Each platform only supplies a way to reach a server's processes. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { messageOf } from '../../../../base/src/errors.ts';
-import { counted } from '../../../../base/src/format.ts';
-import { ownProgram } from '../../../../base/src/own-program.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import type { MemberStatus, Status } from '../../../../engine/src/platform/status.ts';
+import { messageOf } from '@holdfast/base';
+import { ownProgram } from '@holdfast/base/processes';
+import { counted } from '@holdfast/base/text';
+import type { Target } from '@holdfast/client';
+import type { MemberStatus, Status } from '@holdfast/engine/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { DrillName } from '../drills.ts';
 import { killMigrator, type KilledMigrator } from '../killed-migrator.ts';
 import { FAULT_SECONDS, freeze, fullDisk, type TemporaryFault } from './temporary-faults.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, ServiceStatus } from '../../../../engine/src/platform/status.ts';
+import type { InstanceStatus, ServiceStatus } from '@holdfast/engine/status';
 import { victimOf } from './fault.ts';
 
 function service(name: string, each: readonly Partial<InstanceStatus>[]): ServiceStatus {

@@ -1,10 +1,10 @@
 /** The interface of a fault, and the faults that are the same on both platforms. */
-import type { App } from '../../../../spec/src/model.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { Ledger } from '../../../../ledger/src/client/ledger.ts';
-import type { InstanceStatus, Status } from '../../../../engine/src/platform/status.ts';
+import { UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import type { InstanceStatus, Status } from '@holdfast/engine/status';
+import type { Ledger } from '@holdfast/ledger/client';
+import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import type { App } from '@holdfast/spec';
 import type { DrillName } from '../drills.ts';
 import type { PolledApplication } from '../health.ts';
 import type { KilledMigrator } from '../killed-migrator.ts';

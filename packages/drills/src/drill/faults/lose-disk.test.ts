@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { wsrepProblem, wsrepStatus } from '../../../../mariadb-ha/src/galera/wsrep-status.ts';
-import type { MemberStatus, Status } from '../../../../engine/src/platform/status.ts';
+import type { MemberStatus, Status } from '@holdfast/engine/status';
+import { NO_LEASE, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { wsrepProblem, wsrepStatus } from '@holdfast/mariadb-ha/testing';
 import { DrillNotApplicable, type ActiveDrill } from './fault.ts';
 import { loseDisk } from './lose-disk.ts';
 

@@ -1,11 +1,9 @@
 /** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
-import { isUnverified } from '../../../../mariadb-ha/src/verify/comparison-record.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { failoverReadiness } from '../../../../mariadb-ha/src/cluster/failover-readiness.ts';
-import { isRecentConflict } from '../../../../mariadb-ha/src/galera/wsrep-status.ts';
+import { pollUntil } from '@holdfast/base';
+import type { MemberStatus, Status } from '@holdfast/engine/status';
+import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { failoverReadiness, isRecentConflict, isUnverified } from '@holdfast/mariadb-ha/status';
 import { Interrupted } from '../../load/interrupted.ts';
-import type { MemberStatus, Status } from '../../../../engine/src/platform/status.ts';
 import { requireTopology } from './database.ts';
 import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
+import { UserError } from '@holdfast/base';
+import type { Status } from '@holdfast/engine/status';
 import type { ActiveDrill } from './fault.ts';
 import { scale } from './scale.ts';
 

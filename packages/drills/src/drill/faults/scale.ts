@@ -1,7 +1,7 @@
 /** The `scale` drill changes a service's instance count and then restores it. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { counted } from '../../../../base/src/format.ts';
-import type { ServiceStatus, Status } from '../../../../engine/src/platform/status.ts';
+import { UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import type { ServiceStatus, Status } from '@holdfast/engine/status';
 import { untilHealthy } from '../health.ts';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from './fault.ts';
 import { registerUndo, withUndo, type UndoCommand } from './undo.ts';

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { ownProgram } from '../../../../base/src/own-program.ts';
+import { ownProgram } from '@holdfast/base/processes';
 
 export interface UndoCommand {
   /**

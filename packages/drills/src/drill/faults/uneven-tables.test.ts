@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { InstanceStatus } from '../../../../engine/src/platform/status.ts';
-import { SLOTS } from '../../../../sessions/src/protocol/slot.ts';
+import type { InstanceStatus } from '@holdfast/engine/status';
+import { SLOTS } from '@holdfast/sessions/protocol';
+import { appFromData } from '@holdfast/spec/parse';
 import { unevenTables } from './uneven-tables.ts';
 
 function found(table: string, slots: readonly number[], more: Partial<InstanceStatus> = {}): string[] {

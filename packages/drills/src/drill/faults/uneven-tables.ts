@@ -1,9 +1,9 @@
 /**
  * Checks the promise of `steady` owner tables: at rest, the slot counts of two instances differ by one at most. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
-import { SLOTS } from '../../../../sessions/src/protocol/slot.ts';
+import type { Status } from '@holdfast/engine/status';
+import { SLOTS } from '@holdfast/sessions/protocol';
+import type { App } from '@holdfast/spec';
 
 /**
  * @param status a status in which everything is ready

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import type { KubeClient } from '@holdfast/kube';
+import type { AppObject } from '@holdfast/kubernetes/drills';
+import { appFromData } from '@holdfast/spec/parse';
 import type { ActiveDrill } from '../faults/fault.ts';
 import { badRelease, missingImage, releaseOutcome, undoBadRelease } from './bad-release.ts';
 

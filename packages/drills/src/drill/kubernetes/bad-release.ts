@@ -1,13 +1,16 @@
 /** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { changeApp, readApp, type AppChange } from '../../../../kubernetes/src/client/app-access.ts';
-import type { ClusterApp } from '../../../../kubernetes/src/client/connection.ts';
-import { withImages } from '../../../../kubernetes/src/client/deploy/releases.ts';
-import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
-import { appCondition, readinessOf } from '../../../../kubernetes/src/platform/observe/readiness.ts';
+import { sleep, UserError, valueAt } from '@holdfast/base';
+import {
+  appCondition,
+  changeApp,
+  readApp,
+  readinessOf,
+  withImages,
+  type AppChange,
+  type AppObject,
+  type ClusterApp,
+} from '@holdfast/kubernetes/drills';
+import { hasOwnVolumes } from '@holdfast/spec';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import type { FaultTarget } from './drain-node.ts';

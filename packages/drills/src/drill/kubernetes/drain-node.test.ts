@@ -1,7 +1,7 @@
 /** Which node a drill drains. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Node, Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import type { Node, Pod } from '@holdfast/kubernetes/drills';
 import { isMoving, mostUsed } from './drain-node.ts';
 
 const node = (name: string, more: object = {}): Node => ({

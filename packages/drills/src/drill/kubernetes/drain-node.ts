@@ -1,18 +1,16 @@
 /** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
-import type { App } from '../../../../spec/src/model.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { listPods } from '../../../../kubernetes/src/client/app-pods.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
-import { SERVICE_LABEL } from '../../../../kubernetes/src/platform/objects/names.ts';
+import { sleep, valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import {
   conditionOf,
   isConditionTrue,
+  listPods,
+  SERVICE_LABEL,
   unreachableNodes,
   type Node,
   type Pod,
-} from '../../../../kubernetes/src/platform/observe/kinds.ts';
+} from '@holdfast/kubernetes/drills';
+import type { App } from '@holdfast/spec';
 
 export interface FaultTarget {
   readonly client: KubeClient;

@@ -1,7 +1,7 @@
 /** Sets up drills on a cluster. The virtual users run in a pod of that cluster. */
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { withExplicitContext } from '../../../../kubernetes/src/client/connection.ts';
+import { sleep } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { withExplicitContext } from '@holdfast/kubernetes/drills';
 import { withClusterLoad } from '../../load/kubernetes/cluster-load.ts';
 import { prepareClusterTest } from '../../load/kubernetes/tested-application.ts';
 import type { LoadPodCalls } from '../../load/remote/load-pod-calls.ts';

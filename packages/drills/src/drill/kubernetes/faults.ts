@@ -1,14 +1,10 @@
 /** The fault that each drill injects on a cluster. */
-import type { App } from '../../../../spec/src/model.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { listPods } from '../../../../kubernetes/src/client/app-pods.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import type { InstanceStatus } from '@holdfast/engine/status';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
+import { databaseServers, isConditionTrue, listPods, type Pod } from '@holdfast/kubernetes/drills';
+import type { App } from '@holdfast/spec';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
-import { databaseServers } from '../../../../kubernetes/src/platform/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
-import type { InstanceStatus } from '../../../../engine/src/platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { badCanary } from '../faults/bad-canary.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';

@@ -1,11 +1,9 @@
 /** Kills all processes in one of Holdfast's own containers at once, as a crash would, or harms them for a while. */
 import { PassThrough } from 'node:stream';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../../../kube/src/kube-object.ts';
-import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
-import { CONTROLLERS, CONTROLLER_LEASE } from '../../../../kubernetes/src/platform/objects/names.ts';
-import type { Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import { pollUntil } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject, type ObjectRef } from '@holdfast/kube';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
+import { CONTROLLER_LEASE, CONTROLLERS, type Pod } from '@holdfast/kubernetes/drills';
 import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 export interface KilledContainer {

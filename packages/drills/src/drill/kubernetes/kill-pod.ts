@@ -1,6 +1,5 @@
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
-import { runsAlone } from '../../../../kubernetes/src/platform/objects/recreate.ts';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
+import { runsAlone } from '@holdfast/kubernetes/drills';
 
 /**
  * Ends an instance as abruptly as is safe. A forced deletion removes the pod before its process has ended, so the successor of one

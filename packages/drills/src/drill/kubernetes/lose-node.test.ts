@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
+import type { Status } from '@holdfast/engine/status';
+import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
 import { untilQuickFailover } from './lose-node.ts';
 
 /** Returns how many of these successive failover timeouts are read. */

@@ -2,12 +2,9 @@
  * Imitates the loss of a node without access to it. The node is cordoned, the application's instances on it are force-deleted, and its
  * routers, ledgers and database servers are frozen. An instance cannot be frozen, because its image may have no shell.
  */
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { listPods } from '../../../../kubernetes/src/client/app-pods.ts';
-import { SERVICE_LABEL } from '../../../../kubernetes/src/platform/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import { pollUntil, sleep } from '@holdfast/base';
+import { isConditionTrue, listPods, SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { ActiveDrill } from '../faults/fault.ts';
 import { freeze, NODE_LOSS_SECONDS } from '../faults/temporary-faults.ts';
 import { leavesWithNode, PART_LABEL, type FaultTarget } from './drain-node.ts';

@@ -1,11 +1,10 @@
 /** Reaches one of the database's servers on a cluster as the administrator, through the socket in its pod. */
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { OperationError } from '../../../../base/src/errors.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { findClusterApp, withExplicitContext } from '../../../../kubernetes/src/client/connection.ts';
-import { requireExec } from '../../../../kubernetes/src/client/database-access.ts';
-import { adminUser } from '../../../../mariadb/src/accounts.ts';
+import { OperationError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import { findClusterApp, requireExec, withExplicitContext } from '@holdfast/kubernetes/drills';
+import { adminUser } from '@holdfast/mariadb';
 import type { ServerAccess } from '../divergence/server-access.ts';
 import { undoFlags } from './undo-flags.ts';
 

@@ -1,4 +1,4 @@
-import type { Target } from '../../../../client/src/app-client.ts';
+import type { Target } from '@holdfast/client';
 
 /** Returns the flags with which an undo command finds the same application. */
 export function undoFlags({ app, context, namespace, values = [] }: Target): string[] {

@@ -1,6 +1,6 @@
 /** The commands that undo a fault on a cluster. They run in a process of their own, even if the drill is killed. */
-import type { Target } from '../../../../client/src/app-client.ts';
-import { connectCluster, findClusterApp } from '../../../../kubernetes/src/client/connection.ts';
+import type { Target } from '@holdfast/client';
+import { connectCluster, findClusterApp } from '@holdfast/kubernetes/drills';
 import { undoBadRelease } from './bad-release.ts';
 import { setSchedulable } from './drain-node.ts';
 

@@ -1,13 +1,10 @@
 /** Sets up drills for the application that runs on this machine. */
-import type { App } from '../../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { controlClient } from '../../../../machine/src/client/control-client.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import type { Target } from '@holdfast/client';
+import { controlClient, controlSocket, runningEndpoints, type StateFolder } from '@holdfast/machine/drills';
+import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
+import { hasSqlProxy, type App } from '@holdfast/spec';
 import { prepareMachineTest } from '../../load/machine/tested-application.ts';
 import { withUsers } from '../../load/virtual-users.ts';
-import { runningEndpoints } from '../../../../machine/src/platform/instances/running-endpoints.ts';
-import { controlSocket, type StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import { killOwnMigrator } from '../faults/database.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';

@@ -2,12 +2,11 @@
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { identify } from '../../../../base/src/process-identity.ts';
-import { historyFile } from '../../../../mariadb-ha/src/cluster/agent-server.ts';
-import { serverPaths } from '../../../../mariadb-ha/src/server/server-config.ts';
-import { memberFolder } from '../../../../machine/src/platform/database/member-processes.ts';
-import type { StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
-import type { InstanceStatus } from '../../../../engine/src/platform/status.ts';
+import { identify } from '@holdfast/base/processes';
+import type { InstanceStatus } from '@holdfast/engine/status';
+import { memberFolder, type StateFolder } from '@holdfast/machine/drills';
+import { historyFile } from '@holdfast/mariadb-ha/cluster';
+import { serverPaths } from '@holdfast/mariadb-ha/server';
 import type { DrillName } from '../drills.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
 import {

@@ -4,18 +4,21 @@
  * shells are known only to the running controller, so the drill checks this first.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { loadApp } from '../../../../spec/src/load.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { messageOf, UserError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { connect } from '../../../../client/src/connect.ts';
-import { shellValues, shellVariables } from '../../../../machine/src/client/shell-values.ts';
-import type { MachineControl } from '../../../../engine/src/controller/control.ts';
-import type { PhasePlan } from '../../../../engine/src/controller/phase.ts';
-import { fileStateStore } from '../../../../machine/src/platform/state/file-state-store.ts';
-import { holderOf, type StartedProcess } from '../../../../machine/src/platform/state/lock-holder.ts';
-import type { StateFolder } from '../../../../machine/src/platform/state/state-folder.ts';
-import { componentOfStep, describeStep } from '../../../../engine/src/platform/step.ts';
+import { messageOf, sleep, UserError } from '@holdfast/base';
+import { connect } from '@holdfast/client';
+import type { PhasePlan } from '@holdfast/engine';
+import { componentOfStep, describeStep } from '@holdfast/engine/platform';
+import type { MachineControl } from '@holdfast/engine/status';
+import {
+  fileStateStore,
+  holderOf,
+  shellValues,
+  shellVariables,
+  type StartedProcess,
+  type StateFolder,
+} from '@holdfast/machine/drills';
+import type { App } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo } from '../faults/undo.ts';
 import { judgeWithoutController, type FirstProblem } from '../first-problem.ts';

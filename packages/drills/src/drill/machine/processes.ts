@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { socketHost } from '../../../../base/src/host-and-port.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
+import { pollUntil } from '@holdfast/base';
+import { socketHost } from '@holdfast/base/network';
 import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 /** Kills a process and its children, as a crash would. Each managed process leads its own process group. */

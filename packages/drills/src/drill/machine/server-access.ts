@@ -1,10 +1,8 @@
 /** Reaches one of the database's servers on this machine as the administrator. */
 import { createConnection } from 'mysql2/promise';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { findAppFolder } from '../../../../machine/src/client/app-folder.ts';
-import { storedPassword } from '../../../../machine/src/client/database.ts';
-import { adminUser } from '../../../../mariadb/src/accounts.ts';
-import { closeConnection } from '../../../../mariadb/src/close-connection.ts';
+import type { Target } from '@holdfast/client';
+import { findAppFolder, storedPassword } from '@holdfast/machine/drills';
+import { adminUser, closeConnection } from '@holdfast/mariadb';
 import type { ServerAccess } from '../divergence/server-access.ts';
 import { unlessInterrupted } from '../writes.ts';
 

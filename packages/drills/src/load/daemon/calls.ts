@@ -1,8 +1,7 @@
 /** Implements the remote calls of the load pod. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { watchFor } from '../../../../mariadb/src/activity/database-watch.ts';
-import { watchProof } from '../../../../mariadb/src/activity/watch-request.ts';
-import { connectionOptions, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import { UserError, type DaemonContext } from '@holdfast/base';
+import { connectionOptions, parseConnectionUrl } from '@holdfast/mariadb';
+import { watchFor, watchProof } from '@holdfast/mariadb/activity';
 import { killOwnMigrator } from '../../drill/faults/database.ts';
 import { isRefused } from '../../drill/machine/processes.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';
@@ -11,7 +10,6 @@ import { Interrupted } from '../interrupted.ts';
 import type { Load } from '../load.ts';
 import type { LoadPodCalls } from '../remote/load-pod-calls.ts';
 import type { Scenario } from '../scenario/scenario.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 
 export interface RunningLoad {
   readonly load: Load;

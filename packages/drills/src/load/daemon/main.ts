@@ -6,16 +6,13 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createAdaptorServer } from '@hono/node-server';
-import { messageOf, UserError } from '../../../../base/src/errors.ts';
-import { createLogger } from '../../../../base/src/log.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
+import { createLogger, messageOf, sleep, UserError, type DaemonContext } from '@holdfast/base';
+import { PORTS } from '@holdfast/kubernetes/drills';
 import { answeredScenario } from '../working-steps.ts';
 import { callsApi } from '../remote/calls-api.ts';
 import type { LoadPodSettings } from '../remote/load-pod-calls.ts';
 import { LOST_AFTER } from '../remote/remote-calls.ts';
 import { withUsers } from '../virtual-users.ts';
-import { PORTS } from '../../../../kubernetes/src/platform/objects/names.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import { loadPodCalls, type RunningLoad } from './calls.ts';
 
 /** The pod gives up on its client slightly later than the client gives up on the pod, in ms. */

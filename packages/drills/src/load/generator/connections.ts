@@ -1,7 +1,7 @@
 /** A pool of keep-alive connections, as a browser has. A new one is opened only when all others are busy. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { socketHost } from '../../../../base/src/host-and-port.ts';
+import { socketHost } from '@holdfast/base/network';
 import {
   RESPONSE_TIMEOUT,
   ResponseReader,

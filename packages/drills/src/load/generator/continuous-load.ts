@@ -2,7 +2,7 @@
  * Continuous load for drills, which runs until it is stopped and records every request. Requests are scheduled by the
  * clock, as in a stage.
  */
-import { sleep } from '../../../../base/src/sleep.ts';
+import { sleep } from '@holdfast/base';
 import { machineTime, type RequestRecord } from '../request-record.ts';
 import type { UserGroup } from './user-group.ts';
 

@@ -1,6 +1,6 @@
 /** Extracts a value that a user keeps from a response, such as a token. Pure. */
 import { Parser } from 'htmlparser2';
-import { parseJson, orUndefined } from '../../../../base/src/or-undefined.ts';
+import { orUndefined, parseJson } from '@holdfast/base';
 import { headerOf, type HttpResponse } from './response-reader.ts';
 import type { KeepSource } from '../scenario/scenario.ts';
 

@@ -3,7 +3,7 @@
  * It exits with its parent, however that dies, because the kernel then closes the IPC channel.
  */
 import { writeFileSync } from 'node:fs';
-import { messageOf, UserError } from '../../../../base/src/errors.ts';
+import { messageOf, UserError } from '@holdfast/base';
 import type { LoadCommand, LoadPart, LoadReply, StagePlan } from '../messages.ts';
 import { startContinuousLoad, type ContinuousLoad } from './continuous-load.ts';
 import { Stage, SYSTEM_CLOCK } from './stage.ts';

@@ -1,6 +1,5 @@
 /** The virtual users of one load generator process: logs them in and out, and sends their requests. */
-import { defined } from '../../../../base/src/defined.ts';
-import { seededRandom } from '../../../../base/src/seeded-random.ts';
+import { defined, seededRandom } from '@holdfast/base';
 import type { LoadPart } from '../messages.ts';
 import { machineTime, type RequestRecord } from '../request-record.ts';
 import { placeholderName, requestName } from '../scenario/request-name.ts';

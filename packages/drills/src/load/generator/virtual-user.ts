@@ -1,4 +1,5 @@
 /** One virtual user: their cookies and kept values, and the serialisation of their requests. It does no I/O. */
+import { isRouterCookie } from '@holdfast/sessions/protocol';
 import {
   cookieAt,
   filled,
@@ -10,7 +11,6 @@ import {
   type Template,
 } from '../scenario/template.ts';
 import { placeholdersOf, type Headers, type Scenario, type UserRequest } from '../scenario/scenario.ts';
-import { isRouterCookie } from '../../../../sessions/src/protocol/assigned-cookie.ts';
 import type { HttpResponse } from './response-reader.ts';
 import type { HttpMessage } from './connections.ts';
 import { parseCookie } from './cookie.ts';

@@ -1,12 +1,11 @@
 /** Runs the virtual users in a pod of the application's cluster, and controls them through the API server. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../../../spec/src/model.ts';
-import { abortable } from '../../../../base/src/abortable.ts';
-import { client } from '../../../../base/src/calls/client.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { namesOf } from '../../../../kubernetes/src/platform/objects/names.ts';
-import type { AppObject } from '../../../../kubernetes/src/platform/observe/kinds.ts';
+import { abortable } from '@holdfast/base';
+import { client } from '@holdfast/base/calls';
+import type { Target } from '@holdfast/client';
+import type { KubeClient } from '@holdfast/kube';
+import { namesOf, type AppObject } from '@holdfast/kubernetes/drills';
+import type { App } from '@holdfast/spec';
 import { Interrupted } from '../interrupted.ts';
 import { CALL_TOKEN } from '../remote/calls-api.ts';
 import type { LoadPodSettings, LoadPodCalls } from '../remote/load-pod-calls.ts';

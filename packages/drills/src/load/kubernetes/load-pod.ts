@@ -1,29 +1,31 @@
 /** Starts the pod that runs the virtual users, talks to it through the API server, and removes it. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../../../spec/src/model.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { OperationError, sleep, UserError } from '@holdfast/base';
 import {
+  fetchFromPod,
   RESOURCE_TYPES,
-  type ObjectRef,
+  type KubeClient,
   type KubeObject,
+  type ObjectRef,
   type OwnerReference,
-} from '../../../../kube/src/kube-object.ts';
-import { fetchFromPod } from '../../../../kube/src/pod-http.ts';
-import { loadJob, loadSecret, type LoadJobInput } from '../../../../kubernetes/src/platform/objects/load-job.ts';
-import { ownerOf } from '../../../../kubernetes/src/platform/objects/manifest.ts';
-import { namesOf, PORTS } from '../../../../kubernetes/src/platform/objects/names.ts';
-import type {
-  AppObject,
-  ContainerSpec,
-  Deployment,
-  Job,
-  Pod,
-} from '../../../../kubernetes/src/platform/observe/kinds.ts';
-import { podProblem } from '../../../../kubernetes/src/platform/observe/pod-problem.ts';
-import { refusalOf } from '../../../../kubernetes/src/platform/observe/pod-refusal.ts';
-import { readRefusal } from '../../../../kubernetes/src/platform/read-refusal.ts';
+} from '@holdfast/kube';
+import {
+  loadJob,
+  loadSecret,
+  namesOf,
+  ownerOf,
+  podProblem,
+  PORTS,
+  readRefusal,
+  refusalOf,
+  type AppObject,
+  type ContainerSpec,
+  type Deployment,
+  type Job,
+  type LoadJobInput,
+  type Pod,
+} from '@holdfast/kubernetes/drills';
+import type { App } from '@holdfast/spec';
 
 export interface LoadPodInput {
   readonly client: KubeClient;

@@ -1,9 +1,8 @@
 /** Prepares a load test of an application on a cluster. */
-import { locateApp } from '../../../../spec/src/locate.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { AppClient, Target } from '../../../../client/src/app-client.ts';
-import { readApp } from '../../../../kubernetes/src/client/app-access.ts';
-import { connectKubernetes } from '../../../../kubernetes/src/client/kubernetes-client.ts';
+import type { AppClient, Target } from '@holdfast/client';
+import { connectKubernetes, readApp } from '@holdfast/kubernetes/drills';
+import { locateApp } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
 import { defaultScenario } from '../scenario/default-scenario.ts';
 import { findScenario } from '../scenario/find-scenario.ts';

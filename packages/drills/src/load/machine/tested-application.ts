@@ -1,14 +1,13 @@
 /** Describes an application on this machine for a load test: its URL, its database and its processes. */
-import { loadApp } from '../../../../spec/src/load.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { ProcessGroup } from '../../../../base/src/process-usage.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { localDatabase } from '../../../../machine/src/client/local-database.ts';
-import { connectMachine, type MachineClient } from '../../../../machine/src/client/machine-client.ts';
-import type { AppStatus } from '../../../../engine/src/controller/control.ts';
-import { adminUser, migratorUser } from '../../../../mariadb/src/accounts.ts';
-import { componentsOf } from '../../../../engine/src/platform/components.ts';
+import { UserError } from '@holdfast/base';
+import type { ProcessGroup } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { componentsOf, type AppStatus } from '@holdfast/engine/status';
+import { localDatabase } from '@holdfast/machine';
+import { connectMachine, type MachineClient } from '@holdfast/machine/drills';
+import { adminUser, migratorUser } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
+import { loadApp } from '@holdfast/spec/parse';
 import { answeredScenario } from '../working-steps.ts';
 import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
 import { defaultScenario } from '../scenario/default-scenario.ts';

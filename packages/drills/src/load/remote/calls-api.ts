@@ -5,10 +5,8 @@
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { Hono } from 'hono';
-import { serve } from '../../../../base/src/calls/serve.ts';
-import { isSameSecret } from '../../../../base/src/digest.ts';
-import { messageOf } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
+import { isSameSecret, messageOf, sleep } from '@holdfast/base';
+import { serve } from '@holdfast/base/calls';
 
 export const CALL_TOKEN = 'x-holdfast-token';
 

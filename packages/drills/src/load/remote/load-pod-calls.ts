@@ -2,7 +2,7 @@
  * The remote calls that a command makes to the load pod. Arguments and results must be JSON, and the names must stay
  * compatible between releases.
  */
-import type { DatabaseUse } from '../../../../mariadb/src/activity/database-use.ts';
+import type { DatabaseUse } from '@holdfast/mariadb/activity';
 import type { RequestRecord } from '../request-record.ts';
 import type { StageResult } from '../load.ts';
 import type { StagePlan } from '../messages.ts';

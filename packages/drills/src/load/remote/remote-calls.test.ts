@@ -1,9 +1,9 @@
 /** Calls over a connection that breaks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { client } from '../../../../base/src/calls/client.ts';
-import { encode } from '../../../../base/src/calls/messages.ts';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { client } from '@holdfast/base/calls';
+import { encode } from '@holdfast/base/testing';
 import { CALL_TOKEN, callsApi } from './calls-api.ts';
 import { resending, type Send } from './remote-calls.ts';
 

@@ -1,8 +1,7 @@
 /** The transport for the calls that `calls-api.ts` serves. */
 import { randomUUID } from 'node:crypto';
-import type { Transport } from '../../../../base/src/calls/client.ts';
-import { messageOf, OperationError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
+import { messageOf, OperationError, sleep } from '@holdfast/base';
+import type { Transport } from '@holdfast/base/calls';
 
 /**
  * Sends a POST request.

@@ -1,6 +1,6 @@
 /** Reads the requests in an access log. Only GET and HEAD are replayed, because a log has no bodies. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { counted, listed, printable } from '../../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { counted, listed, printable } from '@holdfast/base/text';
 import { RESPONSE_TIMEOUT, isEventStream } from '../generator/response-reader.ts';
 import { byFrequency, leftOutText, summarize, type Reason, type Verdict } from './left-out.ts';
 import { parseLogLine, type LoggedRequest } from './log-line.ts';

@@ -1,6 +1,6 @@
 /** Parses the entries of an HTTP Archive (HAR 1.2), and converts each to a request that can be replayed. Pure. */
 import * as z from 'zod';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import type { RecordedRequest } from './recorded-scenario.ts';
 import { inHeader } from './template.ts';
 

@@ -2,7 +2,7 @@
  * The CSRF tokens of a recorded visit. A recorded token belongs to the recorded session, so each virtual user has to take
  * their own from where the browser took it. Pure.
  */
-import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 import { parseCookie } from '../generator/cookie.ts';
 import { cookieText, namedValues } from '../generator/kept-value.ts';
 import {

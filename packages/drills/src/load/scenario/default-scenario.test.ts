@@ -1,7 +1,7 @@
 /** What is asked without a scenario file. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import { defaultScenario } from './default-scenario.ts';
 
 test('each route is requested as its users would, and so is each smoke test page', () => {

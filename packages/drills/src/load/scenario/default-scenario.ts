@@ -1,7 +1,7 @@
 /** Guesses a scenario from the routes and smoke tests in `holdfast.yaml`, for applications that have none. Pure. */
-import type { App, Service } from '../../../../spec/src/model.ts';
-import type { Route } from '../../../../router/src/options.ts';
-import type { UserKey } from '../../../../sessions/src/protocol/options.ts';
+import type { Route } from '@holdfast/router/options';
+import type { UserKey } from '@holdfast/sessions/protocol';
+import type { App, Service } from '@holdfast/spec';
 import { requestName } from './request-name.ts';
 import type { Headers, Scenario, Step, Users } from './scenario.ts';
 import { parseTemplate, type Template } from './template.ts';

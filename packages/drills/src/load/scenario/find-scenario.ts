@@ -1,8 +1,8 @@
 /** Finds and loads an application's scenario file or recording. */
 import { access, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { UserError } from '../../../../base/src/errors.ts';
-import { shortName } from '../../../../spec/src/load.ts';
+import { UserError } from '@holdfast/base';
+import { shortName } from '@holdfast/spec/parse';
 import { ONLY_RECORDINGS, readScenario } from './read-scenario.ts';
 import type { Scenario } from './scenario.ts';
 

@@ -1,6 +1,6 @@
 /** Converts an HTTP Archive (HAR 1.2) from a browser or a proxy to a recording. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { counted, listed, printable } from '../../../../base/src/format.ts';
+import { UserError } from '@holdfast/base';
+import { counted, listed, printable } from '@holdfast/base/text';
 import {
   responseHeaders,
   entriesOf,

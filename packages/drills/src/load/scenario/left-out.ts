@@ -1,5 +1,5 @@
 /** Summarises which requests of a recording are not replayed, and why. Pure. */
-import { listed, printable } from '../../../../base/src/format.ts';
+import { listed, printable } from '@holdfast/base/text';
 
 /** The keys appear in `--json`. Each text follows a number. */
 const REASONS = {

@@ -1,6 +1,5 @@
 /** Parses one line of an access log, in any of the supported formats. Pure. */
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { parseJson, valueAt } from '@holdfast/base';
 
 export interface LoggedRequest {
   readonly method: string;

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { FileError, formatProblem } from '../../../../spec/src/file-error.ts';
+import { FileError } from '@holdfast/spec/parse';
+import { formatProblem } from '@holdfast/spec/testing';
 import { parseScenario } from './parse-scenario.ts';
 
 function problemsOf(text: string): string[] {
@@ -23,7 +24,10 @@ test('the smallest scenario is one step', () => {
 });
 
 test("the example's scenario is valid", () => {
-  const text = readFileSync(new URL('../../../../../examples/community/capacity.yaml', import.meta.url), 'utf8');
+  const text = readFileSync(
+    new URL('../../../../../examples/community/capacity.yaml', import.meta.url),
+    'utf8',
+  );
   const { users, start, steps, end } = parseScenario(text, 'capacity.yaml');
   assert.equal(users.count, 5_000);
   assert.deepEqual([start.length, steps.length, end.length], [1, 4, 1]);

@@ -1,11 +1,15 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import * as z from 'zod';
-import { parseFile, type Validated } from '../../../../spec/src/parse-file.ts';
-import { keysIn } from '../../../../spec/src/schema/json-schema.ts';
-import type { ValidationFinding } from '../../../../spec/src/validation/finding.ts';
-import { schemaFindings, type FileKind } from '../../../../spec/src/validation/schema-findings.ts';
-import { nearestName } from '../../../../base/src/nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { entriesOf, keysOf, valueAt } from '@holdfast/base';
+import { nearestName } from '@holdfast/base/text';
+import {
+  parseFile,
+  schemaFindings,
+  type FileKind,
+  type Validated,
+  type ValidationFinding,
+} from '@holdfast/spec/parse';
+import { keysIn } from '@holdfast/spec/schema';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import {

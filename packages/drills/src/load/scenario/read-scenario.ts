@@ -1,6 +1,6 @@
 /** Detects whether a file is a written scenario, an HTTP Archive or an access log, and parses it. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { fileText, textDecoder } from '../../../../base/src/file-text.ts';
+import { UserError } from '@holdfast/base';
+import { fileText, textDecoder } from '@holdfast/base/files';
 import { looksLikeLog, readAccessLog } from './access-log.ts';
 import { readArchive } from './http-archive.ts';
 import { parseScenario } from './parse-scenario.ts';

@@ -1,5 +1,5 @@
 /** Builds a scenario from recorded requests. Pure. */
-import { byCode } from '../../../../base/src/format.ts';
+import { byCode } from '@holdfast/base/text';
 import { leftOutText, type RecordingSummary } from './left-out.ts';
 import { requestName } from './request-name.ts';
 import type { Scenario, Step, UserRequest } from './scenario.ts';

@@ -10,7 +10,7 @@ import {
   variableName,
   wholeNumber,
   type QuantitySchema,
-} from '../../../../spec/src/schema/schema-terms.ts';
+} from '@holdfast/spec/schema';
 import { MOST_USERS } from './scenario.ts';
 
 const PERCENTAGE = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;

@@ -1,7 +1,7 @@
 /** Turns two readings of an HAProxy worker's counters into one version's traffic. Pure. */
-import { growthOf, total } from '../../../../base/src/latency-buckets.ts';
-import { OUTCOMES } from '../../../../router/src/router/config/latency-lines.ts';
-import type { VersionCounters } from '../../../../router/src/router/router-state.ts';
+import { growthOf, total } from '@holdfast/base/metrics';
+import { OUTCOMES } from '@holdfast/router/config';
+import type { VersionCounters } from '@holdfast/router/plan';
 import { combined, NO_TRAFFIC, type VersionTraffic } from '../../scaling/canary/traffic.ts';
 
 interface CountedVersion {

@@ -3,7 +3,7 @@
  * together, and none gets all users, or loses its old instances, before the others are ready for that.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Service } from '../../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import {
   ALL_USERS,

@@ -1,9 +1,9 @@
 /** Reports a service's canary in the status. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { percentile, total } from '../../../../base/src/latency-buckets.ts';
+import { defined } from '@holdfast/base';
+import { percentile, total } from '@holdfast/base/metrics';
+import { PREVIEW_HEADER } from '@holdfast/router/config';
 import type { RolloutStatus } from '../../platform/rollout-status.ts';
 import type { ServiceStatus } from '../../platform/status.ts';
-import { PREVIEW_HEADER } from '../../../../router/src/router/config/canary-lines.ts';
 import { canaryOf, isRolledBack, isUnderWay } from '../../scaling/canary/canary.ts';
 import type { VersionTraffic } from '../../scaling/canary/traffic.ts';
 import { stageOf } from '../../scaling/canary/verdict.ts';

@@ -2,11 +2,10 @@
  * Collects the evidence on an application's canaries: it samples the routers' counters, and sends the smoke requests. It
  * is only kept in memory, so a new controller watches the current step again instead of passing it unseen.
  */
-import type { SmokeRequest } from '../../../../spec/src/model.ts';
+import { bypassPath, PREVIEW_HEADER, withBypass } from '@holdfast/router/config';
+import type { VersionCounters } from '@holdfast/router/plan';
+import { listeningServices, type SmokeRequest } from '@holdfast/spec';
 import type { VersionProbes } from '../../platform/platform.ts';
-import { PREVIEW_HEADER } from '../../../../router/src/router/config/canary-lines.ts';
-import { bypassPath, withBypass } from '../../../../router/src/router/config/maintenance-lines.ts';
-import type { VersionCounters } from '../../../../router/src/router/router-state.ts';
 import { canaryOf, isUnderWay, withoutEnded, type Canaries } from '../../scaling/canary/canary.ts';
 import { compareVersions, SAMPLE_MS } from '../../scaling/canary/compare.ts';
 import { combined, withSample, type TrafficSample } from '../../scaling/canary/traffic.ts';
@@ -15,7 +14,6 @@ import { stageOf, type CanaryEvidence, type CanaryFacts } from '../../scaling/ca
 import type { PhaseInput } from '../phase.ts';
 import { factsOf, instancesOf } from './phase.ts';
 import { hasDatabase } from '../progress.ts';
-import { listeningServices } from '../../../../spec/src/listening-services.ts';
 
 /** A longer time between two samples is a jump of the clock or a pause of the controller. */
 const LONGEST_GAP_MS = 5 * SAMPLE_MS;

@@ -2,9 +2,8 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { addAbortSignal } from 'node:stream';
-import { errorCode, OperationError } from '../../../../base/src/errors.ts';
-import { sendRequest } from '../../../../base/src/http-request.ts';
-import { proxyFor } from '../../../../base/src/proxy.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { proxyFor, sendRequest } from '@holdfast/base/network';
 import type { Message } from './message.ts';
 import { bodyFor, isRefusal, MessageRefused, whyDropped } from './receivers.ts';
 

@@ -1,6 +1,6 @@
 /** Selects from the ordered list of problems those that somebody must be told about, and says how soon. Pure. */
-import { VOLUME_IS_AWAY, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { isHoldReason } from '../../../../mariadb/src/migration-hold.ts';
+import { NOT_REPLACED_YET, NOT_RESTORED_YET, VOLUME_IS_AWAY } from '@holdfast/backup/status';
+import { isHoldReason } from '@holdfast/mariadb/tables';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from '../problems/find-problems.ts';
 import type { Kind, Problem, Symptom } from '../problems/order-problems.ts';

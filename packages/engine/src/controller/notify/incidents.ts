@@ -7,9 +7,8 @@
  * ```
  */
 import * as z from 'zod';
-import { defined } from '../../../../base/src/defined.ts';
-import { firstLine } from '../../../../base/src/format.ts';
-import { withoutQuotes } from '../../../../base/src/quoted-text.ts';
+import { defined } from '@holdfast/base';
+import { firstLine, withoutQuotes } from '@holdfast/base/text';
 import { DELAYS, type Concern, type Concerns } from './concerns.ts';
 
 /** How long a problem must be gone before its end is told, in ms. One that has come back has to stay away longer. */

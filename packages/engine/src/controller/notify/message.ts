@@ -1,8 +1,7 @@
 /** The JSON body of a notification. Its field names are released. Pure. */
 import * as z from 'zod';
-import { withTargetFlags } from '../../../../base/src/advice.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { duration } from '../../../../base/src/format.ts';
+import { shortDigest, withTargetFlags } from '@holdfast/base';
+import { duration } from '@holdfast/base/text';
 import { summarySchema, type Transition } from './incidents.ts';
 
 export const messageSchema = z.object({

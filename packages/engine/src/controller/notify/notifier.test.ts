@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { backupHealth } from '@holdfast/backup/testing';
+import { volumeWarnings } from '@holdfast/mariadb-ha/status';
+import { expiryWarning } from '@holdfast/router/certificates';
 import { anyStatus, HEALTHY, OUTAGE, PRIMARY, REPLICA, service } from '../../../test/statuses.ts';
-import { backupHealth } from '../../../../backup/src/archiver/backup-health.ts';
-import { volumeWarnings } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
-import { expiryWarning } from '../../../../router/src/router/certificate.ts';
 import type { AppStatus } from '../control.ts';
 import type { Message } from './message.ts';
 import { Notifier, type NotifyFacts } from './notifier.ts';

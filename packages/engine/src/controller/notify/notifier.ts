@@ -3,13 +3,8 @@
  * or cannot observe sends no heartbeat. A message is stored before it is sent, and removed once it was accepted.
  */
 import * as z from 'zod';
-import type { Notify, SecretSource } from '../../../../spec/src/model.ts';
-import { notifyUrl } from '../../../../spec/src/notify-url.ts';
-import { restartDelay } from '../../../../base/src/backoff.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { messageOf as errorText } from '../../../../base/src/errors.ts';
-import type { LogLevel } from '../../../../base/src/log.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { defined, messageOf as errorText, parseJson, restartDelay, type LogLevel } from '@holdfast/base';
+import { notifyUrl, type Notify, type SecretSource } from '@holdfast/spec';
 import type { NotifyStatus, NotifyTest } from '../../platform/status.ts';
 import type { AppStatus } from '../control.ts';
 import { concernsOf, type Concerns } from './concerns.ts';

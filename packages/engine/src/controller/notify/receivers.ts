@@ -1,7 +1,5 @@
 /** What differs between the services that receive messages and heartbeats: the body that they take, and how they refuse one. Pure. */
-import { OperationError } from '../../../../base/src/errors.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { OperationError, parseJson, valueAt } from '@holdfast/base';
 import { plainText, type Message } from './message.ts';
 
 /** The receiver works, but has not taken this message. It may take another one. */

@@ -3,8 +3,8 @@
  * runs, but it would not wait for a manual one. So a manual run is created suspended, and starts only once its CronJob
  * is suspended and has no run.
  */
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import type { ScheduledJob } from '../../../../spec/src/model.ts';
+import type { ScheduledJob } from '@holdfast/spec';
+import { jobId } from '@holdfast/spec/jobs';
 import type { JobObservation } from '../../platform/job-status.ts';
 import type { ClusterJobStep, ObjectStep } from '../../platform/step.ts';
 import { holdOf, observedJob, olderRuns } from '../jobs.ts';

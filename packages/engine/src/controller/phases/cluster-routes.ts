@@ -2,7 +2,7 @@
  * The routes phase on a cluster applies the routers' objects and plans an owner table for each stateful service.
  * Routers watch the endpoints and the tables themselves, and this phase waits until they have caught up.
  */
-import type { Service } from '../../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import type { ClusterStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { planObjects } from './objects.ts';

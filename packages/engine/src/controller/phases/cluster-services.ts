@@ -3,7 +3,7 @@
  * pods. On the first deployment no version is active until the migrations are applied. The desired pods are started
  * anyway where they can wait for the migrations themselves.
  */
-import type { Service } from '../../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import type {
   InstanceObservation,
   InstanceState,

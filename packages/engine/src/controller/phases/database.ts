@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { defined } from '@holdfast/base';
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { desiredEventHold } from '../maintenance-status.ts';
-import { defined } from '../../../../base/src/defined.ts';
 
 /**
  * The database phase on a machine applies changed settings, starts the missing servers and waits until the database

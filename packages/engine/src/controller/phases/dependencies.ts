@@ -1,5 +1,5 @@
 /** Decides the start order that `dependsOn` asks for, on both platforms. Pure. */
-import type { Service } from '../../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import { isHeld } from '../../release/serving.ts';
 import type { PhaseInput } from '../phase.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseApp } from '../../../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import type { JobObservation, JobRun } from '../../platform/job-status.ts';
 import type { ObjectObservation, Observation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';

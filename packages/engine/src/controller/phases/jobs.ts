@@ -2,8 +2,8 @@
  * The jobs phase on a machine starts the runs that are due, and stops those that take too long. It follows the rules of
  * a CronJob with `concurrencyPolicy: Forbid`: ticks that pass while no run can start are made up by one run.
  */
-import { nextTick } from '../../../../spec/src/jobs/ticks.ts';
-import type { ScheduledJob } from '../../../../spec/src/model.ts';
+import type { ScheduledJob } from '@holdfast/spec';
+import { nextTick } from '@holdfast/spec/jobs';
 import { TIMED_OUT } from '../../platform/job-results.ts';
 import type { MachineJobStep } from '../../platform/step.ts';
 import { holdOf, observedJob } from '../jobs.ts';

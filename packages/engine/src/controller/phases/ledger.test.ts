@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ResolvedApp } from '../../platform/platform.ts';
 import { sampleObservation } from '../../../test/sample-observations.ts';

@@ -1,5 +1,6 @@
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import type { ComparisonStatus } from '../../../../mariadb-ha/src/verify/comparison-status.ts';
+import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
 import type { InstanceState } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
@@ -7,7 +8,6 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
 import { servingOf } from '../../release/serving.ts';
 import type { AdmitStep } from '../../release/state.ts';
-import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the

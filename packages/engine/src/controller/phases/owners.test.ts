@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../../spec/src/parse.ts';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { parseApp } from '@holdfast/spec/parse';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import { sampleInstance, sampleObservation } from '../../../test/sample-observations.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planOwners } from './owners.ts';
 

@@ -4,17 +4,25 @@
  * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
  * instance is not, and neither is one on a silent node: its users stay through their sticky sessions, and new ones need not wait.
  */
-import type { Service } from '../../../../spec/src/model.ts';
-import type { TableKind } from '../../../../router/src/options.ts';
-import { listed } from '../../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
+import type { TableKind } from '@holdfast/router/options';
+import {
+  equallyWeighted,
+  kindOf,
+  makeTable,
+  movedSlots,
+  slotCounts,
+  splitTable,
+  WARM,
+  warmingMembers,
+  type OwnerTable,
+  type SlotSplit,
+  type WeightedMember,
+} from '@holdfast/router/tables';
+import type { Service } from '@holdfast/spec';
 import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
-import { movedSlots, slotCounts, type OwnerTable } from '../../../../router/src/owner-table.ts';
-import { kindOf, makeTable } from '../../../../router/src/tables/make-table.ts';
-import { equallyWeighted, type WeightedMember } from '../../../../router/src/tables/member.ts';
-import { WARM, warmingMembers } from '../../../../router/src/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
-import { splitTable, type SlotSplit } from '../../../../router/src/version-slots.ts';
 import {
   mayOwnSlots,
   servingOf,

@@ -1,5 +1,4 @@
-import type { Service } from '../../../../spec/src/model.ts';
-import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
+import { hasOwnVolumes, type Service } from '@holdfast/spec';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { Waiting } from '../phase.ts';
 

@@ -2,7 +2,7 @@
  * The release phase ends the trial of the active version. Once every service that it changes is ready, it is accepted as the last
  * known good one. If one of them does not become ready, or is worse than its old version, the whole release is rolled back.
  */
-import type { Service } from '../../../../spec/src/model.ts';
+import type { Service } from '@holdfast/spec';
 import { isHeld, keepsOld, servingOf } from '../../release/serving.ts';
 import { sourceOf, type ReleaseStep } from '../../release/state.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';

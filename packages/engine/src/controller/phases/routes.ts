@@ -2,12 +2,11 @@
  * The routes phase on a machine starts or reloads HAProxy, decides which instances it has as servers, and plans the
  * owner tables. Pure.
  */
-import { listeningServices } from '../../../../spec/src/listening-services.ts';
-import type { Service } from '../../../../spec/src/model.ts';
+import { hasSameAddress, planServers, type DesiredBackendServer } from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { listeningServices, type Service } from '@holdfast/spec';
 import type { InstanceObservation, RouterObservation } from '../../platform/observation.ts';
 import type { MachineStep, ProcessStep } from '../../platform/step.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { hasSameAddress, planServers, type DesiredBackendServer } from '../../../../router/src/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';

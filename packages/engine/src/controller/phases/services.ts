@@ -1,9 +1,8 @@
-import type { Service } from '../../../../spec/src/model.ts';
+import { defined } from '@holdfast/base';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { hasOwnVolumes, type Service } from '@holdfast/spec';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
-import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
 import { KILL_MARGIN_MS } from '../../scaling/kill-margin.ts';
 import {
   finishStopping,

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../../spec/src/parse.ts';
+import { isReplicated, tableAfterHandoff, type ReplicatedTable } from '@holdfast/router/handoff';
+import { slotCounts } from '@holdfast/router/tables';
+import { SLOTS, type Member } from '@holdfast/sessions/protocol';
+import { parseApp } from '@holdfast/spec/parse';
 import type { InstanceObservation, InstanceState, Observation } from '../../platform/observation.ts';
 import { sampleInstance, sampleObservation } from '../../../test/sample-observations.ts';
 import type { SessionStep } from '../../platform/step.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import { SLOTS } from '../../../../sessions/src/protocol/slot.ts';
-import { tableAfterHandoff } from '../../../../router/src/handoff/after-handoff.ts';
-import { isReplicated, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { slotCounts } from '../../../../router/src/owner-table.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planRoutes } from './routes.ts';
 import { planServices } from './services.ts';

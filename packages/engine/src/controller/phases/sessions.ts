@@ -2,19 +2,23 @@
  * Plans the owner table of a service with session handoff. The table is sent to every instance and changes one step at
  * a time. An instance keeps its slots until another one has their sessions, and a dead instance is replaced at once.
  */
-import type { Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import {
+  BATCH_LIMITS,
+  isReplicated,
+  nextChange,
+  type BatchLimits,
+  type HandoffState,
+  type Participant,
+  type ReplicatedTable,
+} from '@holdfast/router/handoff';
+import { movedSlots, type OwnerTable, type SlotSplit } from '@holdfast/router/tables';
+import type { Member } from '@holdfast/sessions/protocol';
+import type { Service } from '@holdfast/spec';
 import { isDrainingInstance } from '../../platform/handoff/draining-members.ts';
 import type { HandoffActivity, InstanceObservation } from '../../platform/observation.ts';
 import type { SessionStep } from '../../platform/step.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import { isReplicated, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { nextChange } from '../../../../router/src/handoff/next-change.ts';
-import type { Participant, HandoffState } from '../../../../router/src/handoff/handoff-state.ts';
-import { BATCH_LIMITS, type BatchLimits } from '../../../../router/src/handoff/batch-size.ts';
-import { movedSlots, type OwnerTable } from '../../../../router/src/owner-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
-import type { SlotSplit } from '../../../../router/src/version-slots.ts';
 import { mayOwnSlots, servingOf, sideBySide, slotSplit, type SideBySide } from '../../release/serving.ts';
 
 export interface HandoffPace {

@@ -1,7 +1,7 @@
 /** Decides whether a draining instance on a machine still has users. Pure. */
-import type { Service } from '../../../../spec/src/model.ts';
+import type { OwnerTable } from '@holdfast/router/tables';
+import type { Service } from '@holdfast/spec';
 import { servingOf, sideBySide, sideOf } from '../../release/serving.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
 import type { Traffic } from '../../scaling/rollout.ts';
 import type { PhaseInput } from '../phase.ts';
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { describeOmitted } from '@holdfast/backup/status';
+import { volumeWarnings } from '@holdfast/mariadb-ha/status';
 import {
   anyStatus,
   HEALTHY,
@@ -10,8 +12,6 @@ import {
   service,
   TABLE_WARNINGS,
 } from '../../../test/statuses.ts';
-import { describeOmitted } from '../../../../backup/src/messages.ts';
-import { volumeWarnings } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 

@@ -1,7 +1,8 @@
 /** Lists what is wrong with an application, for `status`, `deploy`, the App's conditions, the dashboard and drills. Pure. */
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import { counted, duration, firstLine } from '../../../../base/src/format.ts';
-import { fullVolume } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
+import { counted, duration, firstLine } from '@holdfast/base/text';
+import { fullVolume } from '@holdfast/mariadb-ha/status';
+import { hasExpiryWarning } from '@holdfast/router/certificates';
+import { jobId } from '@holdfast/spec/jobs';
 import { isFailedState } from '../../platform/components.ts';
 import type { JobStatus } from '../../platform/job-status.ts';
 import type {
@@ -10,7 +11,6 @@ import type {
   ServiceStatus,
   UnresponsiveProcess,
 } from '../../platform/status.ts';
-import { hasExpiryWarning } from '../../../../router/src/router/certificate.ts';
 import { comparisonCondition } from '../comparison-condition.ts';
 import type { AppStatus } from '../control.ts';
 import { withNextStep } from './next-step.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { blockedText, type MemberReport } from '@holdfast/mariadb-ha/testing';
 import { HEALTHY, REPLICA, service } from '../../../test/statuses.ts';
-import { blockedText, type MemberReport } from '../../../../mariadb-ha/src/recovery/data-report.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 

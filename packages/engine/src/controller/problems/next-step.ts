@@ -1,6 +1,6 @@
 /** Chooses the command that shows more about a problem, and says for an outage whether to wait or to act. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { listed } from '../../../../base/src/format.ts';
+import { defined } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
 import { isFailedState } from '../../platform/components.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import type { Symptom } from './order-problems.ts';

@@ -1,5 +1,5 @@
 /** Formats problems as text, with long output folded. Pure. */
-import { counted, firstLine } from '../../../../base/src/format.ts';
+import { counted, firstLine } from '@holdfast/base/text';
 import type { InstanceStatus } from '../../platform/status.ts';
 import type { Problem, Symptom } from './order-problems.ts';
 

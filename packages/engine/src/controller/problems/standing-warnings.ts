@@ -1,7 +1,7 @@
 /** Standing warnings describe how an application is built, so they stay until the user changes or acknowledges that. Pure. */
-import { isOmittedTable } from '../../../../backup/src/messages.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { isTableWarning } from '../../../../mariadb/src/tables/table-safety.ts';
+import { isOmittedTable } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
+import { isTableWarning } from '@holdfast/mariadb/tables';
 import type { Status } from '../../platform/status.ts';
 
 export function isStanding(warning: string): boolean {

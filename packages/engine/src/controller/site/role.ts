@@ -1,9 +1,9 @@
 /** Decides what the role of its site means for an application. Pure. */
+import type { SiteStatus } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import type { AdmitStep } from '../../release/state.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../../../base/src/defined.ts';
-import type { SiteStatus } from '../../../../backup/src/report.ts';
 
 type Facts = Pick<PhaseInput, 'desired' | 'observed'>;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { givingInstance } from '../../../../sessions/test/giving-instance.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import type { ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { draftOf, tableFromDraft } from '../../../../router/src/handoff/table-draft.ts';
+import type { ReplicatedTable } from '@holdfast/router/handoff';
+import { draftOf, tableFromDraft } from '@holdfast/router/testing';
+import type { Member } from '@holdfast/sessions/protocol';
+import { givingInstance } from '@holdfast/sessions/testing/giving-instance';
 import { HandoffCoordinator, broadcastTable, type PreEncodedTable } from './coordinator.ts';
 
 test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {

@@ -6,14 +6,16 @@
  * order.
  */
 import { setImmediate } from 'node:timers/promises';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { toWireTable, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { tableAfterHandoff } from '../../../../router/src/handoff/after-handoff.ts';
-import type { HandoffStep } from '../../../../router/src/handoff/next-change.ts';
-import { requestHandoff, sendTable } from '../../../../router/src/handoff/participant-client.ts';
-import { TableEncodings } from '../../../../sessions/src/protocol/table-encodings.ts';
-import { LatestOnly } from '../../../../base/src/latest-only.ts';
+import { LatestOnly, OperationError, sleep } from '@holdfast/base';
+import {
+  requestHandoff,
+  sendTable,
+  tableAfterHandoff,
+  toWireTable,
+  type HandoffStep,
+  type ReplicatedTable,
+} from '@holdfast/router/handoff';
+import { TableEncodings } from '@holdfast/sessions/protocol';
 import type { HandoffActivity } from '../observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
 

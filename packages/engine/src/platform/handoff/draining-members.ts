@@ -1,5 +1,5 @@
 /** Finds the draining instances of a service with handoff. */
-import type { ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
+import type { ReplicatedTable } from '@holdfast/router/handoff';
 import type { InstanceObservation } from '../observation.ts';
 
 /** If something other than Holdfast has told the instance to stop, only its own response shows that it is draining. */

@@ -1,6 +1,6 @@
 /** Feeds a `TrafficRecorder` in the background, on both platforms. */
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { TrafficCounters } from '../../../../router/src/router/runtime/traffic-counters.ts';
+import { sleep } from '@holdfast/base';
+import type { TrafficCounters } from '@holdfast/router/runtime';
 import { SAMPLE_INTERVAL } from '../history.ts';
 import { sampleTime, TrafficRecorder, type Traffic } from './traffic-recorder.ts';
 

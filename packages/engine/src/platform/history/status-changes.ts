@@ -1,8 +1,8 @@
 /** Derives the events of the timeline from two successive statuses, for both platforms. Pure. */
-import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { firstLine } from '../../../../base/src/format.ts';
-import { AWAITS_RESTART } from '../../../../mariadb-ha/src/cluster/restart-order.ts';
-import { isHoldReason } from '../../../../mariadb/src/migration-hold.ts';
+import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { firstLine } from '@holdfast/base/text';
+import { AWAITS_RESTART } from '@holdfast/mariadb-ha/status';
+import { isHoldReason } from '@holdfast/mariadb/tables';
 import type { TimelineEvent } from '../history.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus, Status } from '../status.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { TrafficCounters } from '../../../../router/src/router/runtime/traffic-counters.ts';
+import type { TrafficCounters } from '@holdfast/router/runtime';
 import { HISTORY_SPAN, SAMPLE_INTERVAL } from '../history.ts';
 import { mergeTraffic } from './merge-traffic.ts';
 import { TrafficRecorder, type Traffic } from './traffic-recorder.ts';

@@ -1,5 +1,6 @@
 /** Turns successive readings of a router's counters into the traffic of the last hour. Pure. */
-import type { ServiceCounters, TrafficCounters } from '../../../../router/src/router/runtime/traffic-counters.ts';
+import { growthOf, percentile, type Histogram } from '@holdfast/base/metrics';
+import type { ServiceCounters, TrafficCounters } from '@holdfast/router/runtime';
 import {
   HISTORY_SPAN,
   SAMPLE_INTERVAL,
@@ -8,7 +9,6 @@ import {
   PERCENTILES,
   type Percentiles,
 } from '../history.ts';
-import { growthOf, percentile, type Histogram } from '../../../../base/src/latency-buckets.ts';
 
 export type Traffic = Pick<History, 'times' | 'traffic'>;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { canariesAfter, type Canaries } from './canary.ts';
 
 const service = { run: 'x', rollout: {} };

@@ -7,8 +7,7 @@
  * ```
  */
 import { isDeepStrictEqual } from 'node:util';
-import { canSplitUsers } from '../../../../spec/src/listening-services.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
+import { canSplitUsers, type App, type Service } from '@holdfast/spec';
 import type { Baseline } from './traffic.ts';
 
 export const ALL_USERS = 100;

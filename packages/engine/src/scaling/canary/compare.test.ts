@@ -6,7 +6,7 @@ import {
   type Outcome,
   type Scenario,
 } from '../../../test/simulated-release.ts';
-import { inSoak } from '../../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { compareVersions, SAMPLE_MS, type Comparison } from './compare.ts';
 import { NO_TRAFFIC, type VersionTraffic } from './traffic.ts';
 

@@ -2,7 +2,7 @@
  * Judges whether a new version is worse than the old one. Pure.
  * docs/internals/decisions/0072-canaries-by-user.md gives the reasons for the method.
  */
-import { total } from '../../../../base/src/latency-buckets.ts';
+import { total } from '@holdfast/base/metrics';
 import { ALL_USERS, type Canary } from './canary.ts';
 import { describeFailures, ERRORS, FAILURES, symptomsOf, type Count, type Symptom } from './symptoms.ts';
 import {

@@ -1,6 +1,6 @@
 /** The ways in which a new version can be worse than the old one, and how each is counted. Pure. */
-import { LATENCY_BOUNDS, percentile, total } from '../../../../base/src/latency-buckets.ts';
-import { CLIENT_GROUPS } from '../../../../sessions/src/protocol/slot.ts';
+import { LATENCY_BOUNDS, percentile, total } from '@holdfast/base/metrics';
+import { CLIENT_GROUPS } from '@holdfast/sessions/protocol';
 import { HANG_MS, type VersionTraffic } from './traffic.ts';
 
 /** A response is slow if it takes twice the old version's p95, and at least this many ms more. */

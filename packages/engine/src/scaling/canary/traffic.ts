@@ -1,5 +1,5 @@
 /** The samples of both versions' traffic, and which of them count as evidence. Pure. */
-import type { Histogram } from '../../../../base/src/latency-buckets.ts';
+import type { Histogram } from '@holdfast/base/metrics';
 
 /** A request hangs once it has waited this many ms. */
 export const HANG_MS = 5_000;

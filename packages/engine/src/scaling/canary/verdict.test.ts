@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RolloutSteps } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import type { RolloutSteps } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import type { Canary } from './canary.ts';
 import { compareVersions } from './compare.ts';
 import { NO_TRAFFIC } from './traffic.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a canary goes on, waits or is aborted. Pure. */
-import type { RolloutSteps } from '../../../../spec/src/model.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { counted } from '../../../../base/src/format.ts';
+import { shortDigest } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import type { RolloutSteps } from '@holdfast/spec';
 import { ALL_USERS, type Canary, type StepVerdict } from './canary.ts';
 import { LEAST_REQUESTS, type Comparison } from './compare.ts';
 import type { RolloutRequest } from '../rollout-request.ts';

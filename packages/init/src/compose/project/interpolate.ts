@@ -1,5 +1,5 @@
 /** Compose's `${NAME}` syntax. A variable that has no value, or whose name suggests a secret, becomes a placeholder. Pure. */
-import { isMap } from '../../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
 import { invalid } from './invalid.ts';
 import { hidden, isSecretName, placeholder, revealed, withoutMarks } from './placeholder.ts';
 

@@ -1,4 +1,4 @@
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 
 export function invalid(problem: string): UserError {
   return new UserError(`${problem}. Correct it, or run \`holdfast init --no-compose\`.`);

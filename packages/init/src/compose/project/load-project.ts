@@ -1,10 +1,7 @@
 /** Builds the model that `docker compose config` prints: it follows `include` and `extends`, merges files and resolves variables. */
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
-import { shellWord } from '../../../../base/src/shell-command.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { Environment } from '../../../../base/src/environment.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { defined, UserError, valueAt, type Environment } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
 import type { Compose, ComposeService } from './compose-schema.ts';
 import { parseDotenvs, type Dotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';

@@ -1,7 +1,7 @@
 /** Parses a Compose file, and merges one model into another. Pure. */
 import { isPair, isScalar, LineCounter, parseDocument, visit, type Document } from 'yaml';
-import { isMap, valueAt } from '../../../../base/src/raw-value.ts';
-import { formatPath } from '../../../../spec/src/file-error.ts';
+import { isMap, valueAt } from '@holdfast/base';
+import { formatPath } from '@holdfast/spec/parse';
 import { composeSchema, type Compose } from './compose-schema.ts';
 import { interpolateAll, type Lookup } from './interpolate.ts';
 import { invalid } from './invalid.ts';

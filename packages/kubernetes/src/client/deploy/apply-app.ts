@@ -2,10 +2,16 @@
  * Applies an App with server-side apply, so that fields set by other managers stay theirs. If those disagree with the
  * file, nothing is changed and the managers are named, unless `force` is set.
  */
-import { UserError } from '../../../../base/src/errors.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { isConflict, parseObject, apiError, type KubeApiError } from '../../../../kube/src/kube-error.ts';
-import { objectPath, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import {
+  apiError,
+  isConflict,
+  objectPath,
+  parseObject,
+  RESOURCE_TYPES,
+  type KubeApiError,
+  type KubeClient,
+} from '@holdfast/kube';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';

@@ -1,9 +1,9 @@
 /** Keeps every deployment of a staging copy apart from its original, and not only the one that makes it. */
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { unlessForbidden } from '../../../../kube/src/kube-error.ts';
+import type { Target } from '@holdfast/client';
+import { unlessForbidden } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import { locationInPod } from '../../platform/objects/backup-objects.ts';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
 import { findApp } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
 import type { ClusterFile } from './cluster-file.ts';

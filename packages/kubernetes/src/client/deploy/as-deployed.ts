@@ -1,6 +1,6 @@
 /** Completes a file with what an earlier deploy has built, for commands that build nothing. */
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES } from '@holdfast/kube';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { kubernetesRevisionHash, machineRevisionHash } from '../../../../engine/src/platform/revision-hash.ts';
+import { valueAt } from '@holdfast/base';
+import { kubernetesRevisionHash, machineRevisionHash } from '@holdfast/engine/platform';
+import { appFromData } from '@holdfast/spec/parse';
 import { withDeployedImages, withDeployedAdditions, withImages } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';

@@ -1,6 +1,5 @@
 /** Replaces each `build` in a file's spec with an image, because a cluster knows only images. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { entriesOf, isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { entriesOf, isMap, UserError, valueAt } from '@holdfast/base';
 import type { ClusterFile } from './cluster-file.ts';
 import { architectureIn, onArchitecture } from './images/node-platform.ts';
 

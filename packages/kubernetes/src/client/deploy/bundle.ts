@@ -1,6 +1,6 @@
 /** Everything that `deploy` sends: the App's spec and the files that it names. */
-import { isMap } from '../../../../base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { isMap } from '@holdfast/base';
+import { RESOURCE_TYPES } from '@holdfast/kube';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { AppRef } from '../app-access.ts';
 import { withoutBuilds } from './built-images.ts';

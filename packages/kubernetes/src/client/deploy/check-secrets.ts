@@ -1,13 +1,11 @@
 /** Tells which Secrets a deployment lacks, before it changes anything. */
-import type { App } from '../../../../spec/src/model.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { isForbidden } from '../../../../kube/src/kube-error.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
+import { UserError } from '@holdfast/base';
+import { targetFlags, type Target } from '@holdfast/client';
+import { secretEntries } from '@holdfast/client/operations';
+import { isForbidden } from '@holdfast/kube';
+import { neededSecrets, type App } from '@holdfast/spec';
 import type { Cluster } from '../connection.ts';
-import { targetFlags } from '../../../../client/src/problems.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
-import { secretEntries } from '../../../../client/src/secrets/secrets.ts';
 
 /**
  * A user who may deploy but not read Secrets is not checked.

@@ -1,13 +1,9 @@
 /**
  * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
  */
-import { dotenvClashes } from '../../../../spec/src/dotenv-clashes.ts';
-import { readTexts } from '../../../../spec/src/load.ts';
-import { locateApp } from '../../../../spec/src/locate.ts';
-import { withPageText } from '../../../../spec/src/maintenance-page.ts';
-import type { App, Service, ValueSource } from '../../../../spec/src/model.ts';
-import { parseMergedApp } from '../../../../spec/src/parse.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
+import type { Target } from '@holdfast/client';
+import { locateApp, type App, type Service, type ValueSource } from '@holdfast/spec';
+import { dotenvClashes, parseMergedApp, readTexts, withPageText } from '@holdfast/spec/parse';
 import { unavailableParts } from '../../platform/objects/service-environment.ts';
 
 export interface ClusterFile {

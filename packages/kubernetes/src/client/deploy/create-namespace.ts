@@ -1,4 +1,4 @@
-import { alreadyExists } from '../../../../kube/src/kube-error.ts';
+import { alreadyExists } from '@holdfast/kube';
 import type { Cluster } from '../connection.ts';
 
 export async function createNamespace({ client, namespace }: Cluster): Promise<void> {

@@ -1,7 +1,7 @@
 /** Lists the paths at which two values differ, and masks values that may be secrets. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { formatPath } from '../../../../spec/src/file-error.ts';
-import { isMap } from '../../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
+import { formatPath } from '@holdfast/spec/parse';
 import { nameOf } from '../../platform/observe/difference.ts';
 
 export interface Difference {

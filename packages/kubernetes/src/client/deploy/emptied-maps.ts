@@ -3,9 +3,8 @@
  * map out instead avoids that. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { isMap, orUndefined, valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 
 /** Returns the spec without the maps that are empty in it but not in the live one, if that means the same. */
 export function withoutEmptiedMaps(spec: unknown, live: unknown): unknown {

@@ -3,7 +3,7 @@
  * (https://kubernetes.io/docs/reference/using-api/server-side-apply/). To apply a file exactly, Holdfast must own every
  * field. Otherwise a key that was removed from the file would stay in the App. Pure.
  */
-import { isMap } from '../../../../base/src/raw-value.ts';
+import { isMap } from '@holdfast/base';
 
 /** The name of Holdfast's field manager. */
 export const MANAGER = 'holdfast';

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { migrationFilesMap, readMigrationFiles, unreferenced } from './migration-files.ts';
 
 const shop = { namespace: 'shop', name: 'shop' };

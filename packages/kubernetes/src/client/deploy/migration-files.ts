@@ -4,10 +4,9 @@
  */
 import { readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { textDecoder } from '../../../../base/src/file-text.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { placeholderFile } from '../../../../migrator/src/files/placeholders.ts';
-import { readMigrations } from '../../../../migrator/src/files/source.ts';
+import { UserError } from '@holdfast/base';
+import { textDecoder } from '@holdfast/base/files';
+import { placeholderFile, readMigrations } from '@holdfast/migrator/files';
 import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
 import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';

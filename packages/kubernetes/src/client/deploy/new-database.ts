@@ -1,8 +1,8 @@
 /** Finds out whether a deployment creates the application's database. */
-import { initialDataOf } from '../../../../spec/src/initial-data.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import type { App } from '@holdfast/spec';
+import { initialDataOf } from '@holdfast/spec/parse';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import { findApp } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { renderedObjects } from '../../platform/objects/rendered-objects.ts';
 import { objectChanges } from './object-changes.ts';
 

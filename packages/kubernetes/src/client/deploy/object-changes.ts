@@ -1,13 +1,9 @@
 /** Compares the objects that two specs render to, for `diff`. Pure. */
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { isMap } from '../../../../base/src/raw-value.ts';
+import { isMap, UserError } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
-import {
-  renderedObjects,
-  type OfflineRenderOptions,
-} from '../../platform/objects/rendered-objects.ts';
+import { renderedObjects, type OfflineRenderOptions } from '../../platform/objects/rendered-objects.ts';
 import { differences, type Difference } from './differences.ts';
 
 export interface ObjectChange {

@@ -2,13 +2,11 @@
  * Everything that comes before the App is applied: images, the controller, the namespace and the pull secret. Planning
  * changes nothing. Each step is idempotent and is planned from what exists, so running a failed deploy again resumes it.
  */
-import { messageOf, OperationError, UserError } from '../../../../base/src/errors.ts';
-import { version } from '../../../../base/src/own-build.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { unlessForbidden } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
+import { version } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
+import { RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
 import type { Node } from '../../platform/observe/kinds.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
 import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
+import type { Target } from '@holdfast/client';
+import type { KubeClient } from '@holdfast/kube';
 import { parseRegistry } from './images/registry.ts';
 import { planPullSecrets } from './pull-secrets.ts';
 

@@ -2,16 +2,11 @@
  * Lets a cluster pull from the registry. The user's login can usually push, and whoever may create pods in a namespace can read its
  * Secrets, so the login is copied only on request, and only if an image cannot be pulled without one.
  */
-import { listed } from '../../../../base/src/format.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { keysOf, valueAt } from '../../../../base/src/raw-value.ts';
-import { shellWord } from '../../../../base/src/shell-command.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { isForbidden } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { keysOf, parseJson, UserError, valueAt } from '@holdfast/base';
+import { listed, shellWord } from '@holdfast/base/text';
+import type { Target } from '@holdfast/client';
+import { isForbidden, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import type { Secret } from '../../platform/observe/kinds.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
 import { locateImage } from './images/image-lookup.ts';
 import { isCloudToken } from './images/registry-exposure.ts';
 import { basicAuth, type Login } from './images/registry-login.ts';

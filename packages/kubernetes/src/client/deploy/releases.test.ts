@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { releaseBefore, rollbackBlocker, withImages } from './releases.ts';
 
 const spec = { name: 'shop', services: { web: { image: 'web:1', stop: '5s' }, api: { image: 'api:1' } } };

@@ -1,7 +1,6 @@
 /** Computes the spec for `release` and `rollback`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { UserError } from '../../../../base/src/errors.ts';
-import { isMap, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { isMap, keysOf, UserError, valueAt } from '@holdfast/base';
 import type { PastRelease } from '../../platform/state/config-map-state-store.ts';
 
 /** This name stands for the migrations' image, in place of a service's name. */

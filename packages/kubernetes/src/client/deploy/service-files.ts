@@ -3,8 +3,8 @@
  * named by its content, so a changed file is a changed spec, and a rollback finds the old one.
  */
 import { resolve } from 'node:path';
-import { readEnvFile, readNamedFile } from '../../../../spec/src/env-file.ts';
-import { entriesOf, isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { entriesOf, isMap, valueAt } from '@holdfast/base';
+import { readEnvFile, readNamedFile } from '@holdfast/spec/parse';
 import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
 import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';

@@ -1,9 +1,8 @@
 /** Keeps a staging copy off the original's addresses, where it would get the original's users or never start. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { App } from '../../../../spec/src/model.ts';
-import { coversHost } from '../../../../router/src/request-match.ts';
-import { publicHosts } from '../../../../spec/src/public-hosts.ts';
-import { entriesOf, isMap } from '../../../../base/src/raw-value.ts';
+import { entriesOf, isMap } from '@holdfast/base';
+import { coversHost } from '@holdfast/router/options';
+import { publicHosts, type App } from '@holdfast/spec';
 
 /** Returns the keys with which `copy` claims an address of `original`. */
 export function sharedAddresses(copy: App, original: App): string[] {

@@ -1,7 +1,5 @@
 /** Uploads the objects with an application's files, ties them to its App, and removes those that are no longer used. */
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { alreadyExists } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, typeOf } from '../../../../kube/src/kube-object.ts';
+import { alreadyExists, RESOURCE_TYPES, typeOf, type KubeClient } from '@holdfast/kube';
 import { ownerOf, type Manifest } from '../../platform/objects/manifest.ts';
 import { ANNOTATIONS, namesOf } from '../../platform/objects/names.ts';
 import type { AppObject, ConfigMap } from '../../platform/observe/kinds.ts';

@@ -1,12 +1,10 @@
 /** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
-import { defined } from '../../../../base/src/defined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { defined, valueAt } from '@holdfast/base';
+import type { Finding } from '@holdfast/client';
+import { RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
 import { isScaledByLoad } from '../../platform/objects/service-objects.ts';
 import { INSTALL_METRICS_SERVER } from '../../platform/observe/observe-scaling.ts';
 import { podProblem } from '../../platform/observe/pod-problem.ts';
-import type { Finding } from '../../../../client/src/finding.ts';
 import { findApp } from '../app-access.ts';
 import { listPods } from '../app-pods.ts';
 import { statusOfApp } from '../app-status.ts';

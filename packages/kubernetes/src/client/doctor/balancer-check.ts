@@ -1,6 +1,6 @@
 /** Warns of a load balancer that cannot follow a replacement of the routers. */
-import type { App } from '../../../../spec/src/model.ts';
-import type { Finding } from '../../../../client/src/finding.ts';
+import type { Finding } from '@holdfast/client';
+import type { App } from '@holdfast/spec';
 
 /** With these annotations, a load balancer sends requests straight to the pods. */
 const TARGETS_PODS: Readonly<Record<string, RegExp>> = {

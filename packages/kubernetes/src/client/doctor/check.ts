@@ -1,6 +1,6 @@
 /** The input of a cluster check. */
-import type { App } from '../../../../spec/src/model.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { KubeClient } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 
 export interface CheckInput {
   readonly client: KubeClient;

@@ -1,11 +1,11 @@
 /** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
 import { join } from 'node:path';
-import { PACKAGE_FOLDER } from '../../../../base/src/own-program.ts';
-import { shellWord } from '../../../../base/src/shell-command.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { isForbidden, KubeUnreachable, parseObject } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { OperationError, UserError, valueAt } from '@holdfast/base';
+import { PACKAGE_FOLDER } from '@holdfast/base/processes';
+import { shellWord } from '@holdfast/base/text';
+import type { Finding } from '@holdfast/client';
+import { clusterMismatch, describeVersions } from '@holdfast/engine/status';
+import { isForbidden, KubeUnreachable, parseObject, RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { appCustomResourceDefinition } from '../../platform/crd/app-definition.ts';
 import { ARCHITECTURE_LABEL, CONTROLLERS, APP_LABEL } from '../../platform/objects/names.ts';
 import { differenceOf } from '../../platform/observe/difference.ts';
@@ -17,8 +17,6 @@ import {
   type Pod,
 } from '../../platform/observe/kinds.ts';
 import { sharedNodes } from '../../platform/observe/placement.ts';
-import { clusterMismatch, describeVersions } from '../../../../engine/src/platform/version-mismatch.ts';
-import type { Finding } from '../../../../client/src/finding.ts';
 import { readVersions } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';

@@ -1,14 +1,18 @@
 /** Runs the `doctor` checks for a cluster, and for the file that would be deployed to it. */
-import { locateApp } from '../../../../spec/src/locate.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { onlyUserError, UserError } from '../../../../base/src/errors.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { onlyUserError, UserError } from '@holdfast/base';
+import {
+  backupFindings,
+  dotenvFinding,
+  keyFindings,
+  targetFlags,
+  type Finding,
+  type Target,
+} from '@holdfast/client';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { locateApp, type App } from '@holdfast/spec';
 import { namesOf } from '../../platform/objects/names.ts';
 import type { Secret } from '../../platform/observe/kinds.ts';
 import { isKeyExported } from '../../platform/observe/observe-backup.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../../../../client/src/finding.ts';
-import { targetFlags } from '../../../../client/src/problems.ts';
 import { connectCluster, type Cluster } from '../connection.ts';
 import { clusterDotenvClashes, loadClusterFile } from '../deploy/cluster-file.ts';
 import { checkCluster } from './cluster-checks.ts';

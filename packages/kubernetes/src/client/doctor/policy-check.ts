@@ -3,15 +3,13 @@
  * this connects from one new pod to another, whose policy allows only one of its two ports.
  */
 import { randomBytes } from 'node:crypto';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { unlessForbidden } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { OperationError, pollUntil } from '@holdfast/base';
+import type { Finding } from '@holdfast/client';
+import { RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
 import { JOB_LABEL } from '../../platform/jobs/observe-jobs.ts';
 import { APP_LABEL, CONTROLLERS, SERVICE_LABEL } from '../../platform/objects/names.ts';
 import type { Job, Pod } from '../../platform/observe/kinds.ts';
 import { podProblem } from '../../platform/observe/pod-problem.ts';
-import type { Finding } from '../../../../client/src/finding.ts';
 import type { CheckInput } from './check.ts';
 import { clientJob, OUTCOMES, POD_SECONDS, probePolicy, serverJob } from './policy-probe.ts';
 

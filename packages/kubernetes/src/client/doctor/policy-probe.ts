@@ -1,14 +1,9 @@
 /** The objects with which `doctor` tests NetworkPolicies. The server's Job owns the others and expires, so a killed test leaves nothing. Pure. */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import { JOB_LABEL } from '../../platform/jobs/observe-jobs.ts';
 import { OWN_SECURITY, ownResources } from '../../platform/objects/container-settings.ts';
-import {
-  manifest,
-  ownerOf,
-  type Manifest,
-  type ManifestMeta,
-} from '../../platform/objects/manifest.ts';
+import { manifest, ownerOf, type Manifest, type ManifestMeta } from '../../platform/objects/manifest.ts';
 import { podSpec } from '../../platform/objects/pod.ts';
 import type { Job, Pod } from '../../platform/observe/kinds.ts';
 

@@ -1,8 +1,8 @@
 /** Checks the application's volumes against the cluster's storage classes and its existing claims. */
-import type { App } from '../../../../spec/src/model.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { isForbidden, unlessForbidden } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import type { Finding } from '@holdfast/client';
+import { isForbidden, RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 import type { PersistentVolumeClaim } from '../../platform/observe/kinds.ts';
 import { volumeClaims } from '../../platform/volumes/volume-claims.ts';
 import {
@@ -14,7 +14,6 @@ import {
   sharingProblems,
   type Storage,
 } from '../../platform/volumes/volume-problems.ts';
-import type { Finding } from '../../../../client/src/finding.ts';
 import { appSelector } from '../app-pods.ts';
 import type { CheckInput } from './check.ts';
 

@@ -1,7 +1,7 @@
 /** Turns the chart `app` and an application's bundle into the files of a chart that needs no further values. Pure. */
 import { parse } from 'yaml';
-import { entriesOf, valueAt } from '../../../../base/src/raw-value.ts';
-import { toYaml } from '../../../../base/src/yaml-output.ts';
+import { entriesOf, valueAt } from '@holdfast/base';
+import { toYaml } from '@holdfast/base/yaml';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { Bundle } from '../deploy/bundle.ts';
 import type { ImageParts } from './pin-images.ts';

@@ -1,5 +1,5 @@
 /** Reads which images an application's App names, and which its pods have pulled. */
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import { selectorOf } from '../../platform/objects/names.ts';
 import type { Pod } from '../../platform/observe/kinds.ts';
 import { readApp } from '../app-access.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 import type { Deployed } from './deployed-images.ts';
 import { pinImages } from './pin-images.ts';
 

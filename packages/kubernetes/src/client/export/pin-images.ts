@@ -1,6 +1,5 @@
 /** Gives every image of a spec its digest, from the file, the deployed App or its pods, in that order. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { isMap, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { isMap, keysOf, UserError, valueAt } from '@holdfast/base';
 import type { Deployed } from './deployed-images.ts';
 
 type Spec = Readonly<Record<string, unknown>>;

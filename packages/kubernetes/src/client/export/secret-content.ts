@@ -1,12 +1,11 @@
 /** Keeps secrets out of an exported chart, which is meant to be committed. Messages name the key, and never its value. */
 import { resolve } from 'node:path';
-import { kindByContent } from '../../../../init/src/build-context/file-kinds.ts';
-import { readNamedFile } from '../../../../spec/src/env-file.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { textDecoder } from '../../../../base/src/file-text.ts';
-import { entriesOf, valueAt } from '../../../../base/src/raw-value.ts';
-import { shellWord } from '../../../../base/src/shell-command.ts';
-import { placeholderFile } from '../../../../migrator/src/files/placeholders.ts';
+import { entriesOf, UserError, valueAt } from '@holdfast/base';
+import { textDecoder } from '@holdfast/base/files';
+import { shellWord } from '@holdfast/base/text';
+import { kindByContent } from '@holdfast/init/build-context';
+import { placeholderFile } from '@holdfast/migrator/files';
+import { readNamedFile } from '@holdfast/spec/parse';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { ClusterFile } from '../deploy/cluster-file.ts';
 

@@ -1,9 +1,8 @@
 /** Follows one container's log across restarts and broken connections. */
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { KubeApiError } from '../../../../kube/src/kube-error.ts';
-import { lines } from '../../../../base/src/lines.ts';
-import type { LogLine } from '../../../../client/src/app-client.ts';
+import { sleep } from '@holdfast/base';
+import { lines } from '@holdfast/base/files';
+import type { LogLine } from '@holdfast/client';
+import { KubeApiError, type KubeClient } from '@holdfast/kube';
 import { logPath, stampedLine, type LogSource } from './log-source.ts';
 
 export interface TailOptions {

@@ -1,6 +1,6 @@
 /** Lists the containers that have a log worth showing, and names them. Pure. */
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import { objectPath, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { objectPath, RESOURCE_TYPES } from '@holdfast/kube';
+import { jobId } from '@holdfast/spec/jobs';
 import type { ContainerStatus, Pod } from '../../platform/observe/kinds.ts';
 
 export interface LogSource {

@@ -1,13 +1,8 @@
 /** Selects the pods for a log query, and reads or follows their containers. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { logLineAsText } from '../../../../base/src/log.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { isForbidden } from '../../../../kube/src/kube-error.ts';
-import { keyOf } from '../../../../kube/src/kube-object.ts';
-import type { Selector } from '../../../../kube/src/list.ts';
+import { logLineAsText, UserError } from '@holdfast/base';
+import { inTimeOrder, WITH_CONTROLLER, type LogLine, type LogQuery, type Target } from '@holdfast/client';
+import { isForbidden, keyOf, type KubeClient, type Selector } from '@holdfast/kube';
 import { CONTROLLERS } from '../../platform/objects/names.ts';
-import type { LogLine, LogQuery, Target } from '../../../../client/src/app-client.ts';
-import { inTimeOrder, WITH_CONTROLLER } from '../../../../client/src/log-order.ts';
 import type { AppRef } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';
 import { isSelected, type LogSource } from './log-source.ts';

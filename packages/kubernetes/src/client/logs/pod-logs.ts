@@ -2,13 +2,10 @@
  * Reads container logs through the API server. Following resumes from the last line after a restart or a broken
  * connection, and picks up new pods.
  */
-import { Informer } from '../../../../kube/src/watch/informer.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { apiError } from '../../../../kube/src/kube-error.ts';
-import { keyOf, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
-import type { Selector } from '../../../../kube/src/list.ts';
+import type { LogLine } from '@holdfast/client';
+import { apiError, keyOf, RESOURCE_TYPES, type KubeClient, type Selector } from '@holdfast/kube';
+import { Informer } from '@holdfast/kube/controllers';
 import type { Pod } from '../../platform/observe/kinds.ts';
-import type { LogLine } from '../../../../client/src/app-client.ts';
 import { ContainerTail } from './container-tail.ts';
 import { logPath, logSources, stampedLine, type LogSource, type StampedLine } from './log-source.ts';
 

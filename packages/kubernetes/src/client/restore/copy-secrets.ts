@@ -1,16 +1,13 @@
 /** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
 import { randomBytes } from 'node:crypto';
-import type { App } from '../../../../spec/src/model.ts';
-import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { entriesOf, valueAt } from '../../../../base/src/raw-value.ts';
-import { shellWord } from '../../../../base/src/shell-command.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { entriesOf, UserError, valueAt } from '@holdfast/base';
+import { shellWord } from '@holdfast/base/text';
+import type { Target } from '@holdfast/client';
+import { isKept, requireKeepable, shellCredentials } from '@holdfast/client/backup';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { neededSecrets, type App } from '@holdfast/spec';
 import { generatedValues } from '../../platform/objects/service-environment.ts';
 import type { Secret } from '../../platform/observe/kinds.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { isKept, requireKeepable } from '../../../../client/src/backup/copied-keys.ts';
-import { shellCredentials } from '../../../../client/src/backup/saved-secrets.ts';
 import { findApp } from '../app-access.ts';
 import type { ClusterApp } from '../connection.ts';
 import { loadClusterFile } from '../deploy/cluster-file.ts';

@@ -1,18 +1,15 @@
 /** The part of `restore --from` and `--into` that is a deployment. It goes through `deploy`'s own steps. */
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { credentialKeys } from '../../../../backup/src/store/store-variables.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { credentialKeys } from '@holdfast/backup/options';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { UserError, valueAt } from '@holdfast/base';
+import { targetFlags, type Target } from '@holdfast/client';
+import { keepCredentials, type RebuildRequest } from '@holdfast/client/backup';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import type { RebuildRequest } from '../../../../client/src/backup/rebuild.ts';
-import { keepCredentials } from '../../../../client/src/backup/saved-secrets.ts';
 import { deployApp } from '../deploy.ts';
-import { targetFlags } from '../../../../client/src/problems.ts';
 import { changeApp } from '../app-access.ts';
 import { hasDatabaseVolumes } from '../deploy/new-database.ts';
 import type { ClusterApp } from '../connection.ts';

@@ -1,7 +1,6 @@
 /** Writes an archive's values into the Secrets that the controller has generated. */
-import type { ApplicationState } from '../../../../backup/src/archive/application-state.ts';
-import { isNotFound } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import type { ApplicationState } from '@holdfast/backup';
+import { isNotFound, RESOURCE_TYPES } from '@holdfast/kube';
 import { clusterCheckpoints } from '../../platform/ledger-checkpoints.ts';
 import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../platform/objects/backup-objects.ts';
 import { manifest } from '../../platform/objects/manifest.ts';

@@ -3,26 +3,28 @@
  * empty database. Its backup pod then reads the archive, and the data is swapped in as in any other restore. The hold ends last, so
  * a restore that was killed is resumed by running it again.
  */
-import { isBucket } from '../../../../backup/src/store/location.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { ApplicationState } from '../../../../backup/src/archive/application-state.ts';
-import { NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { timeText } from '../../../../base/src/format.ts';
-import { isMap } from '../../../../base/src/raw-value.ts';
-import { holdReason } from '../../../../mariadb/src/migration-hold.ts';
+import type { ApplicationState } from '@holdfast/backup';
+import { isBucket } from '@holdfast/backup/options';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { defined, isMap, UserError } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
+import { targetFlags, type Target } from '@holdfast/client';
+import {
+  isKeyAtHand,
+  noBackup,
+  setMissingSecrets,
+  type BackupAccess,
+  type Rebuild,
+  type RebuildRequest,
+  type ShowProgress,
+} from '@holdfast/client/backup';
+import { acceptData, switchPrimary } from '@holdfast/client/database';
+import { holdReason } from '@holdfast/mariadb/tables';
+import { requireSharedStore, type App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { locationInPod } from '../../platform/objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import { noBackup, type BackupAccess, type ShowProgress } from '../../../../client/src/backup/backup-access.ts';
-import type { Rebuild, RebuildRequest } from '../../../../client/src/backup/rebuild.ts';
-import { isKeyAtHand, setMissingSecrets } from '../../../../client/src/backup/saved-secrets.ts';
-import { acceptData } from '../../../../client/src/database/accept-data.ts';
-import { switchPrimary } from '../../../../client/src/database/switchover.ts';
-import { targetFlags } from '../../../../client/src/problems.ts';
 import { changeApp, findApp, readApp } from '../app-access.ts';
 import { clusterBackup, inBackupPod, noteKeyExported } from '../backup.ts';
 import { findClusterApp, type ClusterApp } from '../connection.ts';
@@ -35,7 +37,6 @@ import { endLossWarning, restartLedger, writeGenerated, writeKey, writeValues } 
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
-import { requireSharedStore } from '../../../../spec/src/site-checks.ts';
 
 interface Source {
   readonly from: string;

@@ -1,15 +1,14 @@
 /** What a restore waits for on a cluster. Each wait says what is in its way. */
-import { identityOf } from '../../../../backup/src/archive/keys.ts';
-import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { SETTINGS_VARIABLE } from '../../../../backup/src/settings.ts';
-import { messageOf, OperationError, UserError } from '../../../../base/src/errors.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { isDataLost } from '../../../../mariadb-ha/src/recovery/lost-data.ts';
+import { identityOf } from '@holdfast/backup';
+import { NOT_REPLACED_YET, NOT_RESTORED_YET, SETTINGS_VARIABLE } from '@holdfast/backup/status';
+import { messageOf, OperationError, pollUntil, UserError, valueAt } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import type { BackupAccess, ShowProgress } from '@holdfast/client/backup';
+import { isDataLost } from '@holdfast/mariadb-ha/status';
+import { neededSecrets, type App } from '@holdfast/spec';
 import type { AppObject, Pod } from '../../platform/observe/kinds.ts';
 import { podProblem } from '../../platform/observe/pod-problem.ts';
 import { appCondition } from '../../platform/observe/readiness.ts';
-import type { Target } from '../../../../client/src/app-client.ts';
-import type { BackupAccess, ShowProgress } from '../../../../client/src/backup/backup-access.ts';
 import { readApp } from '../app-access.ts';
 import { listPods } from '../app-pods.ts';
 import { statusOfApp } from '../app-status.ts';
@@ -18,10 +17,7 @@ import type { ClusterApp } from '../connection.ts';
 import { restoreHold } from './starting-point.ts';
 
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
-import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
-import type { App } from '../../../../spec/src/model.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 
 /** How long a pod may take to start, in ms. */
 const START = { interval: 500, timeout: 600_000 };

@@ -1,6 +1,6 @@
 /** Decides what a restore has to do about the App that it finds, or does not find. Pure. */
-import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { isDataLost } from '../../../../mariadb-ha/src/recovery/lost-data.ts';
+import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { isDataLost } from '@holdfast/mariadb-ha/status';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { statusOfApp } from '../app-status.ts';

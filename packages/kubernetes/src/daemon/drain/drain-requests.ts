@@ -5,8 +5,8 @@
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import { errorCode } from '../../../../base/src/errors.ts';
-import { sendRequest, type HttpRequest } from '../../../../base/src/http-request.ts';
+import { errorCode } from '@holdfast/base';
+import { sendRequest, type HttpRequest } from '@holdfast/base/network';
 import { readDrainState, readSlots, type RouterDrainState } from './drain-verdict.ts';
 import type { DrainSettings } from '../../platform/objects/drain-settings.ts';
 

@@ -9,8 +9,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
-import { sleepOrThrow } from '../../../../base/src/sleep.ts';
-import type { Log } from '../../../../base/src/log.ts';
+import { sleepOrThrow, type Log } from '@holdfast/base';
 import { requestRelease, fetchSlotCount, fetchRouterStates } from './drain-requests.ts';
 import {
   maxDrainTime,

@@ -1,5 +1,5 @@
 /** Decides from the routers' responses whether an instance is drained. Pure. */
-import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 
 /** One router's view of the instance. */
 export interface RouterDrainState {

@@ -1,7 +1,6 @@
 /** `holdfast drain` is the sidecar that delays the shutdown of a stateful pod until its users have left. */
-import { createLogger } from '../../../../base/src/log.ts';
+import { createLogger, type DaemonContext } from '@holdfast/base';
 import { drainSettings } from '../../platform/objects/drain-settings.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import { serveDrain } from './drain-server.ts';
 
 /** Runs until it is signalled. Its settings come from the environment. */

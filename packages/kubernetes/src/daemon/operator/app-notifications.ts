@@ -1,18 +1,14 @@
 /** Connects a notifier to each App that has `notify`, for one term of the leader. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Notify } from '../../../../spec/src/model.ts';
-import { unknownContextFlags } from '../../../../base/src/advice.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { LogLevel } from '../../../../base/src/log.ts';
-import { callUrl } from '../../../../engine/src/controller/notify/call-url.ts';
-import { Notifier } from '../../../../engine/src/controller/notify/notifier.ts';
-import type { ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { keyOf } from '../../../../kube/src/kube-object.ts';
+import { defined, unknownContextFlags, type LogLevel } from '@holdfast/base';
+import type { ReconcileResult } from '@holdfast/engine';
+import type { NotifyStatus } from '@holdfast/engine/status';
+import { callUrl, Notifier } from '@holdfast/engine/watchers';
+import { keyOf, type KubeClient } from '@holdfast/kube';
+import type { Notify } from '@holdfast/spec';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { notificationStore, secretValue } from '../../platform/state/notification-store.ts';
-import type { NotifyStatus } from '../../../../engine/src/platform/status.ts';
 
 interface Dependencies {
   readonly client: KubeClient;

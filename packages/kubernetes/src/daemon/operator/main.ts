@@ -6,21 +6,24 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { isIPv6 } from 'node:net';
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { createLogger, type LogLevel } from '../../../../base/src/log.ts';
-import { METRICS_CONTENT_TYPE } from '../../../../base/src/metrics/exposition.ts';
-import { version } from '../../../../base/src/own-build.ts';
-import { LoopProgress } from '../../../../base/src/liveness/loop-progress.ts';
-import { inClusterConnection } from '../../../../kube/src/config/connection.ts';
-import { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { kubeconfigConnection } from '../../../../kube/src/config/kubeconfig.ts';
+import {
+  createLogger,
+  defined,
+  OperationError,
+  UserError,
+  type DaemonContext,
+  type LogLevel,
+} from '@holdfast/base';
+import { LoopProgress } from '@holdfast/base/liveness';
+import { METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
+import { version } from '@holdfast/base/processes';
+import { KubeClient } from '@holdfast/kube';
+import { inClusterConnection, kubeconfigConnection } from '@holdfast/kube/config';
 import { fetchAgentReport } from '../../platform/database/single-agents.ts';
 import { NodeWatch } from '../../platform/nodes/node-watch.ts';
 import type { Images } from '../../platform/objects/container-settings.ts';
 import { routerStates } from '../../platform/routers/router-states.ts';
 import { sendProbe } from '../../platform/observe/unready-probes.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import { OperatorMetrics } from './operator-metrics.ts';
 import { runOperator, type OperatorDependencies } from './run-operator.ts';
 

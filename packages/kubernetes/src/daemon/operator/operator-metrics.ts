@@ -1,8 +1,7 @@
 /** The operator's metrics. Only the leader reports Apps, so that no series exists twice. */
-import { defineMetrics, exposition, withLabels, type Sample } from '../../../../base/src/metrics/exposition.ts';
-import { ReconcileCounts } from '../../../../engine/src/controller/reconcile-counts.ts';
-import type { ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
-import { stateMetrics, statusMetrics } from '../../../../engine/src/controller/status-metrics.ts';
+import { defineMetrics, exposition, withLabels, type Sample } from '@holdfast/base/metrics';
+import type { ReconcileResult } from '@holdfast/engine';
+import { ReconcileCounts, stateMetrics, statusMetrics } from '@holdfast/engine/watchers';
 
 const samples = defineMetrics({ holdfast_controller_leader: 'Whether this replica is the leader.' });
 

@@ -1,14 +1,17 @@
 /** Reconciles one App, reports its status and Events, and decides when to requeue it. */
-import { unknownContextFlags } from '../../../../base/src/advice.ts';
-import { messageOf } from '../../../../base/src/errors.ts';
-import type { LogLevel } from '../../../../base/src/log.ts';
-import { withoutQuotes } from '../../../../base/src/quoted-text.ts';
-import type { CanaryWatch } from '../../../../engine/src/controller/canary/watch.ts';
-import { published, conditionsOf } from '../../../../engine/src/controller/conditions.ts';
-import type { LoadScaling } from '../../../../engine/src/controller/load-scaling.ts';
-import { reconcile, type ReconcileInput, type ReconcileResult } from '../../../../engine/src/controller/reconcile.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { keyOf } from '../../../../kube/src/kube-object.ts';
+import { messageOf, unknownContextFlags, type LogLevel } from '@holdfast/base';
+import { withoutQuotes } from '@holdfast/base/text';
+import {
+  conditionsOf,
+  published,
+  reconcile,
+  type ReconcileInput,
+  type ReconcileResult,
+} from '@holdfast/engine';
+import { componentOfStep, describeStep, type ClusterStep, type ReleaseStep } from '@holdfast/engine/platform';
+import type { ServiceStatus, Status } from '@holdfast/engine/status';
+import { SAMPLE_MS, type CanaryWatch, type LoadSampler, type LoadScaling } from '@holdfast/engine/watchers';
+import { keyOf, type KubeClient } from '@holdfast/kube';
 import type { SingleAgents } from '../../platform/database/single-agents.ts';
 import type { ClusterSessions } from '../../platform/handoff/cluster-sessions.ts';
 import type { ClusterResolvedApp } from '../../platform/objects/resolved-app.ts';
@@ -20,19 +23,9 @@ import type { ConfirmedRouters } from '../../platform/routers/confirmed-routers.
 import { adoptRelease } from '../../platform/state/helm-release.ts';
 import { eventOf } from '../../platform/status/event-of-step.ts';
 import { writeEvent, type AppEvent } from '../../platform/status/events.ts';
-import {
-  backupEvents,
-  jobEvents,
-  lossEvents,
-  roleEvents,
-} from '../../platform/status/status-events.ts';
+import { backupEvents, jobEvents, lossEvents, roleEvents } from '../../platform/status/status-events.ts';
 import { reportStatus } from '../../platform/status/report-status.ts';
 import { timelineEvents, type LastPrimary } from '../../platform/status/timeline-events.ts';
-import type { ServiceStatus, Status } from '../../../../engine/src/platform/status.ts';
-import { componentOfStep, describeStep, type ClusterStep } from '../../../../engine/src/platform/step.ts';
-import { SAMPLE_MS } from '../../../../engine/src/scaling/canary/compare.ts';
-import type { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
-import type { ReleaseStep } from '../../../../engine/src/release/state.ts';
 import type { AppNotifications } from './app-notifications.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */

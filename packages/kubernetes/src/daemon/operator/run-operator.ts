@@ -2,14 +2,11 @@
  * The operator's main loop: it fills the cache, waits to become the leader, and then reconciles every App from a work
  * queue.
  */
-import { messageOf } from '../../../../base/src/errors.ts';
-import type { LoopProgress } from '../../../../base/src/liveness/loop-progress.ts';
-import { LoadScaling } from '../../../../engine/src/controller/load-scaling.ts';
-import { KeyedQueue } from '../../../../kube/src/watch/keyed-queue.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { alreadyExists, isConflict, isNotFound } from '../../../../kube/src/kube-error.ts';
-import { keyOf } from '../../../../kube/src/kube-object.ts';
-import { lead } from '../../../../kube/src/election/leader-election.ts';
+import { messageOf } from '@holdfast/base';
+import type { LoopProgress } from '@holdfast/base/liveness';
+import { CanaryWatch, LoadSampler, LoadScaling } from '@holdfast/engine/watchers';
+import { alreadyExists, isConflict, isNotFound, keyOf, type KubeClient } from '@holdfast/kube';
+import { KeyedQueue, lead } from '@holdfast/kube/controllers';
 import { reconcileInputs, type ReconcileServices } from '../../platform/reconcile-inputs.ts';
 import { ClusterCache } from '../../platform/cluster-cache.ts';
 import { ClusterSessions } from '../../platform/handoff/cluster-sessions.ts';
@@ -25,11 +22,9 @@ import type { AppObject } from '../../platform/observe/kinds.ts';
 import { PerApp } from '../../platform/per-app.ts';
 import { ReconcileCache } from '../../platform/reconcile-cache.ts';
 import { UnreadyProbes, type SendProbe } from '../../platform/observe/unready-probes.ts';
-import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
 import { AppNotifications } from './app-notifications.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
-import { CanaryWatch } from '../../../../engine/src/controller/canary/watch.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EndpointSlice } from '../../../../kube/src/endpoint-slice.ts';
+import type { EndpointSlice } from '@holdfast/kube';
 import { endpointsOf, peersOf } from './endpoint-slices.ts';
 
 type SliceEndpoints = NonNullable<EndpointSlice['endpoints']>;

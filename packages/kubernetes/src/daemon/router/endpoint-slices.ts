@@ -1,6 +1,6 @@
 /** Reads instances and routers from EndpointSlices (discovery.k8s.io/v1). Pure. */
 import { isIPv6 } from 'node:net';
-import { SERVICE_NAME_LABEL, type EndpointSlice, type SliceEndpoint } from '../../../../kube/src/endpoint-slice.ts';
+import { SERVICE_NAME_LABEL, type EndpointSlice, type SliceEndpoint } from '@holdfast/kube';
 import type { Endpoint, RouterPeer } from './router-view.ts';
 
 /** Selects the slices of one Service, in the address family of the router. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
 import { EndpointTracker, VANISHED_GRACE_MS, type HaproxyFacts } from './endpoint-tracker.ts';
 import { serverId } from './router-steps.ts';
 import type { Endpoint, TrackedView, RouterView } from './router-view.ts';

@@ -8,7 +8,7 @@
  * - It is terminating and not ready, and HAProxy's checks find it down.
  * - It has disappeared, is down, and no table includes it.
  */
-import type { ObservedBackend } from '../../../../router/src/router/runtime/haproxy-router.ts';
+import type { ObservedBackend } from '@holdfast/router/runtime';
 import { serverId, type RunningRouter } from './router-steps.ts';
 import type { Endpoint, TrackedView, RouterView } from './router-view.ts';
 import { TableTracker } from './table-tracker.ts';

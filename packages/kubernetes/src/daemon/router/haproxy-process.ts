@@ -2,12 +2,11 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import { haproxyArguments } from '../../../../router/src/router/config/haproxy-config.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import type { Log, LogLevel } from '../../../../base/src/log.ts';
-import { ChildWatch } from '../../../../base/src/liveness/child-watch.ts';
-import { masterSocket, masterSocketArguments, probeHaproxy } from '../../../../base/src/liveness/probes.ts';
-import { PROCESSES } from '../../../../engine/src/platform/components.ts';
+import type { Log, LogLevel } from '@holdfast/base';
+import { ChildWatch, masterSocket, masterSocketArguments, probeHaproxy } from '@holdfast/base/liveness';
+import { requireProgram } from '@holdfast/base/processes';
+import { PROCESSES } from '@holdfast/engine/status';
+import { haproxyArguments } from '@holdfast/router/config';
 
 export interface HaproxyProcessOptions {
   /** The folder with its maps. */

@@ -1,19 +1,14 @@
 /** Builds HAProxy's configuration from a router's view. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
-import type { PublishedStructure } from '../../../../router/src/router/published-structure.ts';
-import type { ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import { isSticky, type RouterSpec } from '../../../../router/src/router/config/router-spec.ts';
-import type { RouterStructure } from '../../../../router/src/router/router-changes.ts';
-import { xxh32 } from '../../../../sessions/src/protocol/xxh32.ts';
+import { defined } from '@holdfast/base';
+import { isSticky, type RouterSpec } from '@holdfast/router/config';
+import type { PublishedStructure, RouterStructure } from '@holdfast/router/plan';
+import type { ObservedRouter } from '@holdfast/router/runtime';
+import { xxh32 } from '@holdfast/sessions/protocol';
+import { tlsSecrets } from '@holdfast/spec';
 import { PORTS } from '../../platform/objects/names.ts';
 import { routerNames } from '../../platform/objects/routing-structure.ts';
 import { freedIds, serverId, desiredServers } from './router-steps.ts';
-import {
-  runtimeSocket,
-  selfOf,
-  type RouterSettings,
-} from '../../platform/objects/router-settings.ts';
+import { runtimeSocket, selfOf, type RouterSettings } from '../../platform/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
 
 /** @param ends whether the router is shutting down, so that clients should reconnect elsewhere */

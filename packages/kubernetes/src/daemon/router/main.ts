@@ -1,12 +1,9 @@
 /** `holdfast router` is the main process of a router pod. */
-import { messageOf } from '../../../../base/src/errors.ts';
-import { createLogger, type Log } from '../../../../base/src/log.ts';
-import { inClusterConnection, type Environment } from '../../../../kube/src/config/connection.ts';
-import { KubeClient } from '../../../../kube/src/kube-client.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
-import { Informer } from '../../../../kube/src/watch/informer.ts';
+import { createLogger, messageOf, type DaemonContext, type Log } from '@holdfast/base';
+import { KubeClient, type KubeObject } from '@holdfast/kube';
+import { inClusterConnection, type Environment } from '@holdfast/kube/config';
+import { Informer } from '@holdfast/kube/controllers';
 import { routerSettings } from '../../platform/objects/router-settings.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import type { Watched, WatchObjects, WatchSelector } from './router-source.ts';
 import { runRouter } from './run-router.ts';
 

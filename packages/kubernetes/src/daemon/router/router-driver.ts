@@ -2,21 +2,30 @@
  * The reconcile loop of one router on Kubernetes. Each iteration reads the published state, queries HAProxy, and
  * executes the plan. It is level-based, so a failed iteration loses nothing. If HAProxy dies or hangs, it is restarted.
  */
-import { unreachableEnds } from '../../../../base/src/unreachable-hosts.ts';
-import { messageOf, OperationError } from '../../../../base/src/errors.ts';
-import { sleep, sleepOrThrow } from '../../../../base/src/sleep.ts';
-import { HaproxyRouter, type ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import { RouterChanges, type RouterStructure } from '../../../../router/src/router/router-changes.ts';
-import { RouterFiles } from '../../../../router/src/router/router-files.ts';
-import { hasStickySessions } from '../../../../router/src/router/config/router-spec.ts';
-import { RouterUnreachable, RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { SharedStickTables } from '../../../../router/src/router/runtime/shared-stick-tables.ts';
-import { TrafficGuard } from '../../../../router/src/router/runtime/traffic-guard.ts';
-import { NOTHING_NOTICED, reportChanges } from '../../../../router/src/router/router-report.ts';
-import { failuresAfter, restartDelay } from '../../../../base/src/backoff.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import type { Log } from '../../../../base/src/log.ts';
-import { LoopProgress } from '../../../../base/src/liveness/loop-progress.ts';
+import {
+  failuresAfter,
+  messageOf,
+  OperationError,
+  restartDelay,
+  sleep,
+  sleepOrThrow,
+  type Log,
+} from '@holdfast/base';
+import { RouterUnreachable, RuntimeSocket } from '@holdfast/base/haproxy';
+import { LoopProgress } from '@holdfast/base/liveness';
+import { unreachableEnds } from '@holdfast/base/network';
+import { requireProgram } from '@holdfast/base/processes';
+import { hasStickySessions } from '@holdfast/router/config';
+import { NOTHING_NOTICED, reportChanges, RouterChanges, type RouterStructure } from '@holdfast/router/plan';
+import {
+  HaproxyRouter,
+  MaintenanceDrain,
+  RouterFiles,
+  SharedStickTables,
+  TrafficGuard,
+  type DrainProgress,
+  type ObservedRouter,
+} from '@holdfast/router/runtime';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointTracker, type HaproxyFacts } from './endpoint-tracker.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
@@ -32,7 +41,6 @@ import {
 import { runtimeSocket, type RouterSettings } from '../../platform/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
 import { StaleEntrySweeper } from './stale-entries.ts';
-import { MaintenanceDrain, type DrainProgress } from '../../../../router/src/router/runtime/maintenance-drain.ts';
 
 /** A server is unreachable after this many retransmission timeouts, which take 3 s. */
 const SILENT_TIMEOUTS = 4;

@@ -1,20 +1,16 @@
 /** Implements the state API's queries with live data from HAProxy. */
-import { OperationError } from '../../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
+import type { RoutedInstanceState, RoutedServerState, RouterState } from '@holdfast/router/plan';
 import type {
+  DrainProgress,
   HaproxyRouter,
   ObservedBackend,
   ObservedRouter,
-} from '../../../../router/src/router/runtime/haproxy-router.ts';
-import type {
-  RoutedInstanceState,
-  RoutedServerState,
-  RouterState,
-} from '../../../../router/src/router/router-state.ts';
-import type { SharedStickTables } from '../../../../router/src/router/runtime/shared-stick-tables.ts';
+  SharedStickTables,
+} from '@holdfast/router/runtime';
 import { structureOf } from './router-steps.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
 import type { RouterQueries } from './state-api.ts';
-import type { DrainProgress } from '../../../../router/src/router/runtime/maintenance-drain.ts';
 
 export interface RouterQueryDependencies {
   readonly haproxy: HaproxyRouter;

@@ -3,23 +3,21 @@
  * table, and the EndpointSlices. The last known state is kept while the API is unreachable, a table never goes back to
  * an older epoch, and corrupt data never replaces good data.
  */
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
-import { messageOf } from '../../../../base/src/errors.ts';
-import type { Log } from '../../../../base/src/log.ts';
-import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../../kube/src/kube-object.ts';
-import { APP_LABEL, namesOf } from '../../platform/objects/names.ts';
-import type { ConfigMap } from '../../platform/observe/kinds.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { messageOf, type Log } from '@holdfast/base';
+import { RESOURCE_TYPES, type EndpointSlice, type KubeObject, type ResourceType } from '@holdfast/kube';
+import type { Certificate } from '@holdfast/router/certificates';
 import {
   decodeStructure,
   decodeTableText,
   STRUCTURE_KEY,
   TABLE_KEY,
   type PublishedStructure,
-} from '../../../../router/src/router/published-structure.ts';
-import type { Certificate } from '../../../../router/src/router/certificate.ts';
+} from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { tlsSecrets } from '@holdfast/spec';
+import { APP_LABEL, namesOf } from '../../platform/objects/names.ts';
+import type { ConfigMap } from '../../platform/observe/kinds.ts';
 import { certificateOf, type TlsSecret } from '../../platform/objects/router-certificate.ts';
-import type { EndpointSlice } from '../../../../kube/src/endpoint-slice.ts';
 import { endpointsOf, peersOf } from './endpoint-slices.ts';
 import type { RouterSettings } from '../../platform/objects/router-settings.ts';
 import type { RouterView } from './router-view.ts';

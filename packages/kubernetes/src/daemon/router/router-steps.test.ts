@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { ObservedServer } from '../../../../router/src/router/runtime/runtime-replies.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
+import type { ObservedServer } from '@holdfast/router/runtime';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
 import {
   lacksOwners,
   planRouter,

@@ -8,19 +8,11 @@
  * - An instance that is not ready keeps its server in HAProxy, but is not added as a new one.
  * - An instance's stick-table entries are ignored before its server is removed.
  */
-import { xxh32 } from '../../../../sessions/src/protocol/xxh32.ts';
-import type { ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import { slotCounts, type OwnerTable } from '../../../../router/src/owner-table.ts';
-import type { PublishedBackend } from '../../../../router/src/router/published-structure.ts';
-import {
-  hasStickySessions,
-  isSticky,
-  type ServerSpec,
-  isBalanced,
-} from '../../../../router/src/router/config/router-spec.ts';
-import type { ConfiguredPeer, ObservedServer } from '../../../../router/src/router/runtime/runtime-replies.ts';
-import type { RouterChange } from '../../../../router/src/router/router-changes.ts';
-import { planServers } from '../../../../router/src/router/router-plan.ts';
+import { hasStickySessions, isBalanced, isSticky, type ServerSpec } from '@holdfast/router/config';
+import { planServers, type PublishedBackend, type RouterChange } from '@holdfast/router/plan';
+import type { ConfiguredPeer, ObservedRouter, ObservedServer } from '@holdfast/router/runtime';
+import { slotCounts, type OwnerTable } from '@holdfast/router/tables';
+import { xxh32 } from '@holdfast/sessions/protocol';
 import type { Endpoint, TrackedView, RouterView } from './router-view.ts';
 
 /** One change to the running HAProxy. */

@@ -1,9 +1,9 @@
 /**
  * A router's view of its application: the published configuration, and the addresses of the instances and its peers.
  */
-import type { Certificate } from '../../../../router/src/router/certificate.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import type { PublishedStructure } from '../../../../router/src/router/published-structure.ts';
+import type { Certificate } from '@holdfast/router/certificates';
+import type { PublishedStructure } from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
 
 export interface RouterView {
   readonly structure: PublishedStructure;

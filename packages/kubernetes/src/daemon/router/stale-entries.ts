@@ -4,7 +4,7 @@
  * therefore cleared repeatedly, and those without any endpoint periodically. An instance may be unknown only to this
  * router, so its entries are only cleared when two scans in a row find them.
  */
-import type { SharedStickTables } from '../../../../router/src/router/runtime/shared-stick-tables.ts';
+import type { SharedStickTables } from '@holdfast/router/runtime';
 
 /** The interval between scans for unknown ids, in ms. */
 const SCAN_INTERVAL_MS = 30_000;

@@ -3,17 +3,17 @@
  * except the probes, the metrics and the report needs the application's internal token.
  */
 import { Hono } from 'hono';
-import { isSameSecret } from '../../../../base/src/digest.ts';
-import { METRICS_CONTENT_TYPE } from '../../../../base/src/metrics/exposition.ts';
-import { liveText, STALLED_TEXT } from '../../../../base/src/liveness/silence-text.ts';
-import type { Traffic } from '../../../../engine/src/platform/history/traffic-recorder.ts';
-import type { RouterReport } from '../../../../router/src/router/router-report.ts';
+import { isSameSecret } from '@holdfast/base';
+import { liveText, STALLED_TEXT } from '@holdfast/base/liveness';
+import { METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
+import type { Traffic } from '@holdfast/engine/watchers';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
+  type RouterReport,
   type RouterState,
   type VersionCounters,
-} from '../../../../router/src/router/router-state.ts';
+} from '@holdfast/router/plan';
 
 /** The queries behind the API. Each rejects while HAProxy does not respond. */
 export interface RouterQueries {

@@ -1,10 +1,9 @@
 /** Executes the steps of `planRouter`. The steps that also exist on a machine are delegated to `RouterChanges`. */
-import type { Log } from '../../../../base/src/log.ts';
-import type { Certificate } from '../../../../router/src/router/certificate.ts';
-import type { RouterChanges } from '../../../../router/src/router/router-changes.ts';
-import type { HaproxyRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import { CommandRefused } from '../../../../base/src/haproxy/runtime-socket.ts';
-import type { SharedStickTables } from '../../../../router/src/router/runtime/shared-stick-tables.ts';
+import type { Log } from '@holdfast/base';
+import { CommandRefused } from '@holdfast/base/haproxy';
+import type { Certificate } from '@holdfast/router/certificates';
+import type { RouterChanges } from '@holdfast/router/plan';
+import type { HaproxyRouter, SharedStickTables } from '@holdfast/router/runtime';
 import { serverKey, type RouterStep } from './router-steps.ts';
 import type { RouterView } from './router-view.ts';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
+import { equallyWeighted, type OwnerTable } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
 import { TABLE_OWNER_WAIT_MS, TableTracker } from './table-tracker.ts';
 
 /** Returns successive tables of one service with these owners. */

@@ -2,8 +2,8 @@
  * Tracks a router's owner tables: the one that HAProxy routes by, of which HAProxy only reports the epoch, and since
  * when the newest one has been known.
  */
-import type { ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import type { ObservedRouter } from '@holdfast/router/runtime';
+import type { OwnerTable } from '@holdfast/router/tables';
 import type { TrackedView } from './router-view.ts';
 
 /** How long a newer table waits for its owners while the active table also has unusable owners, in ms. */

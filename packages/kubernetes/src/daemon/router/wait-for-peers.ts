@@ -3,10 +3,10 @@
  * HAProxy requests a sync only once, at startup. So a new router waits until the others list it and are synced
  * themselves.
  */
-import { inUrl } from '../../../../base/src/host-and-port.ts';
-import { sleepOrThrow } from '../../../../base/src/sleep.ts';
+import { sleepOrThrow } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
+import { routerState, TOKEN_HEADER, type RouterState } from '@holdfast/router/plan';
 import { PORTS } from '../../platform/objects/names.ts';
-import { routerState, TOKEN_HEADER, type RouterState } from '../../../../router/src/router/router-state.ts';
 import type { RouterPeer } from './router-view.ts';
 
 const REQUEST_TIMEOUT_MS = 1_000;

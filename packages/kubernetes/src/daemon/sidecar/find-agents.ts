@@ -8,10 +8,8 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { errorCode, messageOf } from '../../../../base/src/errors.ts';
-import { sendRequest } from '../../../../base/src/http-request.ts';
-import type { Log } from '../../../../base/src/log.ts';
-import { sleep, untilTick } from '../../../../base/src/sleep.ts';
+import { errorCode, messageOf, sleep, untilTick, type Log } from '@holdfast/base';
+import { sendRequest } from '@holdfast/base/network';
 import { ADDRESS_PATH } from '../../platform/objects/sql-proxy-settings.ts';
 
 /** All values are in ms. */

@@ -1,8 +1,7 @@
 /** `holdfast sidecar` is the SQL proxy of one pod. In a stateful pod it also does the work of `holdfast drain`. */
-import { createLogger } from '../../../../base/src/log.ts';
+import { createLogger, type DaemonContext } from '@holdfast/base';
 import { drainSettings } from '../../platform/objects/drain-settings.ts';
 import { sqlProxySettings } from '../../platform/objects/sql-proxy-settings.ts';
-import type { DaemonContext } from '../../../../base/src/daemon-context.ts';
 import { serveDrain } from '../drain/drain-server.ts';
 import { serveSqlProxy } from './pod-proxy.ts';
 

@@ -1,16 +1,11 @@
 /** Runs the SQL proxy for the one account of a pod, and serves its metrics and its probe. */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
-import type { Log } from '../../../../base/src/log.ts';
-import { respondWhenLive } from '../../../../base/src/liveness/live-server.ts';
-import { LIVE_PATH } from '../../../../base/src/liveness/silence-text.ts';
-import { migratorUser } from '../../../../mariadb/src/accounts.ts';
-import { passwordHashes } from '../../../../sql-proxy/src/protocol/handshake.ts';
-import { remoteNews } from '../../../../sql-proxy/src/routing/remote-news.ts';
-import { Routes } from '../../../../sql-proxy/src/routing/routes.ts';
-import { SqlProxy } from '../../../../sql-proxy/src/sql-proxy.ts';
-import { VERSION_LENGTH } from '../../../../sql-proxy/src/statistics/instance-label.ts';
-import { sendReport } from '../../../../sql-proxy/src/statistics/remote-reports.ts';
+import type { Log } from '@holdfast/base';
+import { LIVE_PATH, respondWhenLive } from '@holdfast/base/liveness';
+import { migratorUser } from '@holdfast/mariadb';
+import { passwordHashes, SqlProxy } from '@holdfast/sql-proxy';
+import { remoteNews, Routes, sendReport, VERSION_LENGTH } from '@holdfast/sql-proxy/routing';
 import { PORTS } from '../../platform/objects/names.ts';
 import { PROXY_HOST, type SqlProxySettings } from '../../platform/objects/sql-proxy-settings.ts';
 import { addressBehind, addressesOf, keepSeeding } from './find-agents.ts';
@@ -81,8 +76,8 @@ export async function serveSqlProxy(
 
 /** The code is loaded at the first scrape, because its memory is paid for in every pod. */
 async function respondWithMetrics(proxy: SqlProxy, response: ServerResponse): Promise<void> {
-  const { exposition, METRICS_CONTENT_TYPE } = await import('../../../../base/src/metrics/exposition.ts');
-  const { proxyMetrics } = await import('../../../../sql-proxy/src/proxy-metrics.ts');
+  const { exposition, METRICS_CONTENT_TYPE } = await import('@holdfast/base/metrics');
+  const { proxyMetrics } = await import('@holdfast/sql-proxy');
   const text = await exposition(proxyMetrics(proxy.counts));
   response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text);
 }

@@ -1,7 +1,7 @@
 /** What the controller notes in the backup's ConfigMap, because a restore needs it after the evidence is gone. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { NOT_ENDED } from '../../../../backup/src/archive/application-state.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { NOT_ENDED } from '@holdfast/backup';
+import { defined } from '@holdfast/base';
+import type { App } from '@holdfast/spec';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { MIGRATED_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import type { KubeObject } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { ANNOTATIONS, labelsOf } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';

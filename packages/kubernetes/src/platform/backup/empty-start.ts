@@ -2,13 +2,11 @@
  * Keeps a new database from starting beside a backup of its application. The controller has no access to the store, so the servers
  * are created only after the backup pod has looked. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { emptyStartRefusal, NOT_RESTORED_YET, type ArchiveFinding } from '../../../../backup/src/messages.ts';
-import type { StoreSettings } from '../../../../backup/src/options.ts';
-import { unknownContextFlags } from '../../../../base/src/advice.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
+import type { StoreSettings } from '@holdfast/backup/options';
+import { emptyStartRefusal, NOT_RESTORED_YET, type ArchiveFinding } from '@holdfast/backup/status';
+import { parseJson, shortDigest, unknownContextFlags } from '@holdfast/base';
+import type { DatabaseObservation } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import type { ClusterView } from '../cluster-view.ts';
 import { FINDING_KEY, locationInPod } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';

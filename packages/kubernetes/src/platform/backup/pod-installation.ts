@@ -2,19 +2,15 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { UserSecrets } from '../../../../backup/src/archive/application-state.ts';
-import type { ClaimStore } from '../../../../backup/src/archive/writer-claim.ts';
-import type { Installation } from '../../../../backup/src/installation.ts';
-import type { BackupSettings } from '../../../../backup/src/settings.ts';
-import { textIn, type Environment } from '../../../../base/src/environment.ts';
-import { readIfThere } from '../../../../base/src/files.ts';
-import { groupCertificate } from '../../../../mariadb-ha/src/agent/account-files.ts';
-import type { BackupServer } from '../../../../mariadb-ha/src/backup/backup-server.ts';
-import { remoteServer } from '../../../../mariadb-ha/src/backup/remote-server.ts';
-import { inClusterConnection } from '../../../../kube/src/config/connection.ts';
-import { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
-import { replaceAll } from '../../../../ledger/src/checkpoint-store.ts';
+import type { ClaimStore, Installation, UserSecrets } from '@holdfast/backup';
+import type { BackupSettings } from '@holdfast/backup/status';
+import { textIn, type Environment } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { KubeClient, RESOURCE_TYPES } from '@holdfast/kube';
+import { inClusterConnection } from '@holdfast/kube/config';
+import { replaceAll } from '@holdfast/ledger/checkpoints';
+import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { remoteServer, type BackupServer } from '@holdfast/mariadb-ha/backup';
 import { clusterCheckpoints } from '../ledger-checkpoints.ts';
 import {
   AGENT_CERTIFICATE,

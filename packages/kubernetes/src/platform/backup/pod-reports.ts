@@ -1,8 +1,6 @@
 /** What the backup pod and the controller tell each other through the backup's ConfigMap. */
-import { inspectArchive } from '../../../../backup/src/inspect-archive.ts';
-import type { Installation } from '../../../../backup/src/installation.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { inspectArchive, type Installation } from '@holdfast/backup';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import { FINDING_KEY, MIGRATED_KEY, REPORT_KEY } from '../objects/backup-objects.ts';
 import { namesOf } from '../objects/names.ts';
 import type { ConfigMap } from '../observe/kinds.ts';

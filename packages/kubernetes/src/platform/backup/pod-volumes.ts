@@ -1,19 +1,17 @@
 /** The volumes of an application on a cluster, as its backup pod reaches them: through agents that the controller starts on request. */
 import { randomUUID } from 'node:crypto';
-import type { BackupSettings } from '../../../../backup/src/settings.ts';
-import { entriesIn } from '../../../../backup/src/volumes/files/pieces.ts';
-import { remoteVolume } from '../../../../backup/src/volumes/files/remote-volume.ts';
+import type { BackupSettings } from '@holdfast/backup/status';
 import {
+  entriesIn,
   findVolume,
+  remoteVolume,
   type OpenOptions,
   type VolumeFiles,
   type Volumes,
-} from '../../../../backup/src/volumes/files/volume-files.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { listed } from '../../../../base/src/format.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+} from '@holdfast/backup/volumes';
+import { OperationError, pollUntil } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import { namesOf } from '../objects/names.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 import {

@@ -1,8 +1,8 @@
 /** The CustomResourceDefinition of App, whose spec is `holdfast.yaml`. */
 import * as z from 'zod';
-import { appJsonSchema } from '../../../../spec/src/schema/json-schema.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { STATUS_SCHEMA } from '../../../../engine/src/platform/status.ts';
+import { defined } from '@holdfast/base';
+import { STATUS_SCHEMA } from '@holdfast/engine/status';
+import { appJsonSchema } from '@holdfast/spec/schema';
 import { NAME_RULE, SPEC_RULES } from './spec-rules.ts';
 import { structuralSchema, type FileSchema } from './structural-schema.ts';
 

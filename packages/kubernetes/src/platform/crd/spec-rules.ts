@@ -2,8 +2,8 @@
  * The CEL rules of an App's spec: the cross-field validation that the API server can do on admission, and the extra
  * requirements of a cluster. The controller validates the rest and reports it in the App's conditions.
  */
-import { COMPONENT_NAMES, RESERVED_VARIABLES } from '../../../../spec/src/schema/service-schema.ts';
-import { MAX_COMBINED_NAME_LENGTH } from '../../../../spec/src/validation/cross-field.ts';
+import { MAX_COMBINED_NAME_LENGTH } from '@holdfast/spec/parse';
+import { COMPONENT_NAMES, RESERVED_VARIABLES } from '@holdfast/spec/schema';
 import type { Rule, RulesByPath } from './structural-schema.ts';
 
 /** Objects are named after the application, so this keeps two Apps in one namespace from claiming the same objects. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { entriesOf, isMap, keysOf, valueAt } from '../../../../base/src/raw-value.ts';
+import { entriesOf, isMap, keysOf, valueAt } from '@holdfast/base';
 import { specSchema } from './app-definition.ts';
 import { SPEC_RULES } from './spec-rules.ts';
 import { structuralSchema } from './structural-schema.ts';

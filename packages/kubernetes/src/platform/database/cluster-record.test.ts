@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
+import { acceptance, EXISTED, type DataStamp } from '@holdfast/mariadb-ha/server';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { DataStamp } from '../../../../mariadb-ha/src/server/data-stamp.ts';
-import { NO_LEASE } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { acceptance, EXISTED } from '../../../../mariadb-ha/src/server/data-record.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { labelsOf } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';

@@ -4,22 +4,27 @@
  * otherwise become unready once a minute. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { defined, valueAt } from '@holdfast/base';
+import type { ControllerState } from '@holdfast/engine/platform';
+import { versionOf, type KubeObject } from '@holdfast/kube';
+import {
+  advanced,
+  EXISTED,
+  nextStamp,
+  parseStamp,
+  stampOfLease,
+  type DataStamp,
+} from '@holdfast/mariadb-ha/server';
+import { EVENT_HOLD_FILE, eventHoldOf } from '@holdfast/mariadb-ha/status';
+import type { App } from '@holdfast/spec';
 import { recordMap } from '../observe/observe-settings.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
-import { parseStamp, type DataStamp } from '../../../../mariadb-ha/src/server/data-stamp.ts';
-import { advanced, EXISTED, nextStamp, stampOfLease } from '../../../../mariadb-ha/src/server/data-record.ts';
-import type { ControllerState } from '../../../../engine/src/platform/platform.ts';
-import { versionOf, type KubeObject } from '../../../../kube/src/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { RECORD_KEY } from '../objects/database-objects.ts';
 import { manifest, ownerOf, type Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
 import { isConditionTrue, type AppObject, type Pod } from '../observe/kinds.ts';
 import { leaseOf, presentMembers } from '../observe/observe-members.ts';
-import { EVENT_HOLD_FILE, eventHoldOf } from '../../../../mariadb-ha/src/events/event-hold.ts';
 import { maintenanceOf } from '../state/config-map-state-store.ts';
 
 export interface RecordInput extends AppRef {

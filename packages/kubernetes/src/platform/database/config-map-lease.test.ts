@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KubeApiError, KubeUnreachable } from '../../../../kube/src/kube-error.ts';
+import { KubeApiError, KubeUnreachable } from '@holdfast/kube';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { ConfigMapLease, leaseIn, type ConfigMapLeaseOptions } from './config-map-lease.ts';
 

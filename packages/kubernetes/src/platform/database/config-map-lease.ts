@@ -2,20 +2,16 @@
  * Stores the lease of a replicated database in a ConfigMap, together with each member's address, since a pod gets a new
  * address at every start. If two members write from the same version, the API server rejects one of them.
  */
-import { abortable } from '../../../../base/src/abortable.ts';
-import { randomUUID } from 'node:crypto';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleepOrThrow } from '../../../../base/src/sleep.ts';
+import { abortable, OperationError, sleepOrThrow } from '@holdfast/base';
+import { isConflict, keyOf, KubeUnreachable, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import {
   NO_LEASE,
   parseLease,
   type DatabaseLease,
   type LeaseChange,
-} from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { LeaseStore } from '../../../../mariadb-ha/src/cluster/lease-store.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { isConflict, KubeUnreachable } from '../../../../kube/src/kube-error.ts';
-import { keyOf, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+  type LeaseStore,
+} from '@holdfast/mariadb-ha/cluster';
+import { randomUUID } from 'node:crypto';
 import type { ConfigMap } from '../observe/kinds.ts';
 
 /** The ConfigMap's keys. `writer` distinguishes two writes with the same content. */

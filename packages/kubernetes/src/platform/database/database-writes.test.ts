@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { NO_LEASE } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import type { KubeClient } from '@holdfast/kube';
+import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
 import type { ClusterView } from '../cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';
 import type { Manifest } from '../objects/manifest.ts';

@@ -1,8 +1,7 @@
 /** The database writes that are more than applying a rendered object. */
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { LeaseChange } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES, versionOf, type KubeClient, type KubeObject } from '@holdfast/kube';
+import type { LeaseChange } from '@holdfast/mariadb-ha/cluster';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 import { ownerOf, type Manifest } from '../objects/manifest.ts';

@@ -2,10 +2,10 @@
  * Holds a new database for its `database.initialData`, whichever tool has applied the App. The hold is stored on the App before the
  * database exists, because nothing tells afterwards that it is new. The command that imports the files ends it. Pure.
  */
-import { initialDataOf } from '../../../../spec/src/initial-data.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
-import { versionOf } from '../../../../kube/src/kube-object.ts';
+import { versionOf } from '@holdfast/kube';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import type { App } from '@holdfast/spec';
+import { initialDataOf } from '@holdfast/spec/parse';
 import { isNewDatabase } from '../backup/empty-start.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { ANNOTATIONS } from '../objects/names.ts';

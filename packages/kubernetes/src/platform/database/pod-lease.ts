@@ -1,10 +1,8 @@
 /** Gives a database pod access to the lease through its service account. */
-import { messageOf } from '../../../../base/src/errors.ts';
-import type { Log } from '../../../../base/src/log.ts';
-import { inClusterConnection, type Environment } from '../../../../kube/src/config/connection.ts';
-import { Informer } from '../../../../kube/src/watch/informer.ts';
-import { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { messageOf, type Log } from '@holdfast/base';
+import { KubeClient, RESOURCE_TYPES } from '@holdfast/kube';
+import { inClusterConnection, type Environment } from '@holdfast/kube/config';
+import { Informer } from '@holdfast/kube/controllers';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 

@@ -2,9 +2,9 @@
  * Deletes the password of an account that is no longer declared, so that declaring it again gives it a new one. Applying the Secret
  * does not do that: a surplus key is no drift, and a rotated one belongs to another field manager. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { declaredUser, isDeclaredUser } from '../../../../mariadb/src/accounts.ts';
-import { versionOf } from '../../../../kube/src/kube-object.ts';
+import { versionOf } from '@holdfast/kube';
+import { declaredUser, isDeclaredUser } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
 

@@ -3,10 +3,9 @@
  * that an unreachable agent cannot slow down the reconcile loop.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { inUrl } from '../../../../base/src/host-and-port.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { agentStateSchema, type AgentState } from '../../../../mariadb-ha/src/agent/agent-state.ts';
-import { shouldGrow, volumeWarnings } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
+import { sleep } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
+import { agentStateSchema, shouldGrow, volumeWarnings, type AgentState } from '@holdfast/mariadb-ha/status';
 import { PORTS } from '../objects/names.ts';
 import { isConditionTrue, type Pod } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';

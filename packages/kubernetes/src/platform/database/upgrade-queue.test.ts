@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
+import type { DatabaseObservation } from '@holdfast/engine/platform';
 import { DatabaseUpgradeQueue } from './upgrade-queue.ts';
 
 const ready: DatabaseObservation = { state: 'ready' };

@@ -2,8 +2,8 @@
  * Lets only one application at a time replace its database server. A Holdfast upgrade affects all of them, and a faulty
  * one should break only the first. The state is in memory, so a new leader starts over.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined } from '@holdfast/base';
+import type { DatabaseObservation } from '@holdfast/engine/platform';
 
 /** How long one application may hold up the others, in ms. */
 const MAX_TURN_MS = 600_000;

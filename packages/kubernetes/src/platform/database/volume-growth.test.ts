@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { databaseServers } from '../objects/names.ts';
 import { databaseClaim, impossibleChange, type StorageClass } from '../observe/claim-change.ts';
 import type { PersistentVolumeClaim } from '../observe/kinds.ts';

@@ -2,9 +2,8 @@
  * Grows the database's volumes up to `database.maxStorage`. All get the same size, because every server holds the same data, and so
  * does the backup pod's scratch volume during a restore. It is upkeep, so that it works while a release or the database is stuck. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { versionOf } from '../../../../kube/src/kube-object.ts';
-import { quantity } from '../../../../kube/src/quantity.ts';
+import { quantity, versionOf } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 import { databaseServers } from '../objects/names.ts';
 import { possibleChange, databaseClaim } from '../observe/claim-change.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';

@@ -1,6 +1,6 @@
 /** Polls the agents of an application's database servers, in the background, for how full their volumes are. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep, untilTick } from '../../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
 
 const INTERVAL_MS = 10_000;
 

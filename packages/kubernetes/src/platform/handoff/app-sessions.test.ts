@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCompact } from '../../../../router/src/handoff/compact-table.ts';
-import type { ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { draftOf, tableFromDraft } from '../../../../router/src/handoff/table-draft.ts';
-import { TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
-import { givingInstance } from '../../../../sessions/test/giving-instance.ts';
+import { encodeCompact, type ReplicatedTable } from '@holdfast/router/handoff';
+import { TABLE_KEY } from '@holdfast/router/plan';
+import { draftOf, tableFromDraft } from '@holdfast/router/testing';
+import { givingInstance } from '@holdfast/sessions/testing/giving-instance';
 import { AppSessions, type SessionInput } from './app-sessions.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 

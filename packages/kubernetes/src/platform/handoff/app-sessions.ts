@@ -3,21 +3,25 @@
  * in the background. Its in-memory state is only a cache: the tables are stored in the cluster, and each write has the
  * previous table's version as its precondition.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { unownedTable } from '../../../../router/src/handoff/after-handoff.ts';
-import { encodeCompact } from '../../../../router/src/handoff/compact-table.ts';
-import { isReplicated } from '../../../../router/src/handoff/replicated-table.ts';
-import type { HandoffStep } from '../../../../router/src/handoff/next-change.ts';
-import { SessionWatch, type PollResult } from '../../../../router/src/handoff/session-watch.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import { HandoffCoordinator, type StoreTable } from '../../../../engine/src/platform/handoff/coordinator.ts';
-import { drainingMembers } from '../../../../engine/src/platform/handoff/draining-members.ts';
-import type { HandoffActivity, InstanceObservation } from '../../../../engine/src/platform/observation.ts';
-import type { PublishTableStep, SessionStep } from '../../../../engine/src/platform/step.ts';
+import { defined, OperationError, sleep } from '@holdfast/base';
+import type {
+  HandoffActivity,
+  InstanceObservation,
+  PublishTableStep,
+  SessionStep,
+} from '@holdfast/engine/platform';
+import { drainingMembers, HandoffCoordinator, type StoreTable } from '@holdfast/engine/watchers';
+import {
+  encodeCompact,
+  isReplicated,
+  SessionWatch,
+  unownedTable,
+  type HandoffStep,
+  type PollResult,
+} from '@holdfast/router/handoff';
+import { decodeStoredText, TABLE_KEY } from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
+import type { Member } from '@holdfast/sessions/protocol';
 import { ConnectionWatch } from './connection-watch.ts';
 import {
   digestOf,

@@ -2,10 +2,10 @@
  * Interprets the responses of instances with handoff: which instances to poll, which are still alive, and which
  * reported fields the planner depends on.
  */
-import { inUrl } from '../../../../base/src/host-and-port.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import type { PollResult, PollTarget } from '../../../../router/src/handoff/session-watch.ts';
-import type { InstanceObservation, SessionObservation } from '../../../../engine/src/platform/observation.ts';
+import { inUrl } from '@holdfast/base/network';
+import type { InstanceObservation, SessionObservation } from '@holdfast/engine/platform';
+import type { PollResult, PollTarget } from '@holdfast/router/handoff';
+import type { Member } from '@holdfast/sessions/protocol';
 import { PORTS } from '../objects/names.ts';
 import type { MemberLiveness } from './member-liveness.ts';
 

@@ -2,9 +2,9 @@
  * Tracks the liveness of owner table members: which pod each one responded from, whether it still runs there, and since
  * when it has been missing.
  */
-import type { PollResult } from '../../../../router/src/handoff/session-watch.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { PollResult } from '@holdfast/router/handoff';
+import type { Member } from '@holdfast/sessions/protocol';
 import { responseOf, isMember, type TableLiveness } from './instance-responses.ts';
 import type { Pod } from '../observe/kinds.ts';
 import { livenessOfMembers, serviceContainer, type RunSighting } from './member-liveness.ts';

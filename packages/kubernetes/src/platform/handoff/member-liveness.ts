@@ -4,7 +4,7 @@
  * Invariant: a member is never declared ended on suspicion, because its successor does not wait for a member that has
  * ended. A pod that is deleted or on an unreachable node may keep running for a while.
  */
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
+import type { Member } from '@holdfast/sessions/protocol';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { ContainerStatus, Pod } from '../observe/kinds.ts';
 

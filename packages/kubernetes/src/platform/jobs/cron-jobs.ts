@@ -1,10 +1,9 @@
 /** The CronJobs of an application, and the Job of a manual run. Pure. */
 import type { CronJobSpec } from 'kubernetes-types/batch/v1.js';
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import { kubernetesSchedule } from '../../../../spec/src/jobs/schedule-syntax.ts';
-import type { App, ScheduledJob, Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { defined } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import type { App, ScheduledJob, Service } from '@holdfast/spec';
+import { jobId, kubernetesSchedule } from '@holdfast/spec/jobs';
 import { seconds } from '../objects/container-settings.ts';
 import {
   digest,

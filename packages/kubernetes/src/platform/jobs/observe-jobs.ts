@@ -1,10 +1,8 @@
 /** Converts CronJobs, their Jobs and their pods into observations. Pure. */
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { JobObservation, JobResult, JobRun } from '../../../../engine/src/platform/job-status.ts';
-import { TIMED_OUT } from '../../../../engine/src/platform/job-results.ts';
+import { defined, valueAt } from '@holdfast/base';
+import { TIMED_OUT, type JobObservation, type JobResult, type JobRun } from '@holdfast/engine/status';
+import type { App } from '@holdfast/spec';
+import { jobId } from '@holdfast/spec/jobs';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import {
   conditionOf,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import { labelsOf } from '../objects/names.ts';
 import { lostNodes, unreachableNodes, type Node, type Pod } from '../observe/kinds.ts';
 import { asUnreachable, lostPodSteps } from './lost-pods.ts';

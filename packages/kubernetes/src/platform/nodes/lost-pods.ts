@@ -2,8 +2,8 @@
  * Plans the replacement of an App's pods on dead nodes. A pod that any node can run is deleted, so that its ReplicaSet requests another.
  * That cannot be undone, so silence is not enough: the node must also have stopped renewing its Lease. Pure.
  */
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { App, Service } from '@holdfast/spec';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import { DEAD_NODE_SECONDS } from '../objects/pod.ts';
 import { isConditionTrue, ONLY_SILENT, type Condition, type Node, type Pod } from '../observe/kinds.ts';

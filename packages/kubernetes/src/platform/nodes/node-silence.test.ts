@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import { renderedObjects } from '../objects/rendered-objects.ts';
 import type { Pod } from '../observe/kinds.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
 import { NodeHeartbeats } from './node-verdicts.ts';
 
 const SILENT_FROM = 3;

@@ -2,7 +2,7 @@
  * Weighs the silence of nodes against their Leases, which their kubelets renew. The two are independent: the probes pass through the pods'
  * network, and the renewals do not. No clocks of two machines are compared. Pure.
  */
-import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
 
 export interface NodeVerdicts {
   /** For how many ms each node has not answered, unless it has contradicted that. Its pods are withdrawn. */

@@ -1,13 +1,10 @@
 /** Probes the nodes that have pods of an App, and reads the Leases of those that do not answer. Every controller does, so that a new leader knows at once. */
 import { get, type ClientRequest } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { errorCode } from '../../../../base/src/errors.ts';
-import { LIVE_PATH } from '../../../../base/src/liveness/silence-text.ts';
-import type { Log } from '../../../../base/src/log.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { errorCode, sleep, type Log } from '@holdfast/base';
+import { LIVE_PATH } from '@holdfast/base/liveness';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
 import type { Pod } from '../observe/kinds.ts';
 import { NodeSilence, probeTargets, ROUND_MS, type ProbeTarget } from './node-silence.ts';
 import { NO_VERDICTS, NodeHeartbeats, type NodeVerdicts } from './node-verdicts.ts';

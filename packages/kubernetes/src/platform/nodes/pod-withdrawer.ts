@@ -2,10 +2,16 @@
  * Withdraws the pods of silent nodes, all at once and beside the reconciliations. Those write one object after the other, and may be
  * waiting for a part of the control plane that the node has taken with it.
  */
-import { messageOf } from '../../../../base/src/errors.ts';
-import type { EndpointSlice } from '../../../../kube/src/endpoint-slice.ts';
-import { isConflict, isNotFound, unlessForbidden } from '../../../../kube/src/kube-error.ts';
-import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { messageOf } from '@holdfast/base';
+import {
+  isConflict,
+  isNotFound,
+  keyOf,
+  RESOURCE_TYPES,
+  unlessForbidden,
+  type EndpointSlice,
+  type KubeObject,
+} from '@holdfast/kube';
 import type { Pod } from '../observe/kinds.ts';
 import type { NodeWatchContext } from './node-watch.ts';
 import {

@@ -2,9 +2,14 @@
  * Chooses the pods on silent nodes that are marked as not ready, which takes them out of every Service. A kubelet that is alive undoes
  * that within 10 s, so it needs no second witness. The last ready pod of a part is never marked. Pure.
  */
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { SERVICE_NAME_LABEL, type EndpointSlice, type SliceEndpoint } from '../../../../kube/src/endpoint-slice.ts';
-import { keyOf, type KubeObject } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import {
+  keyOf,
+  SERVICE_NAME_LABEL,
+  type EndpointSlice,
+  type KubeObject,
+  type SliceEndpoint,
+} from '@holdfast/kube';
 import { APP_LABEL, SERVICE_LABEL } from '../objects/names.ts';
 import { conditionOf, isConditionTrue, type Condition, type Pod } from '../observe/kinds.ts';
 

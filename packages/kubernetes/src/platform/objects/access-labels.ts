@@ -2,8 +2,7 @@
  * The labels that keep a service's pods from the database and the ledger. They are on the pods and not in the policies, so a release
  * that gives up its account does not cut off the previous one. Pure.
  */
-import type { Service } from '../../../../spec/src/model.ts';
-import { hasDatabaseAccount, ledgerAccessOf } from '../../../../spec/src/service-access.ts';
+import { hasDatabaseAccount, ledgerAccessOf, type Service } from '@holdfast/spec';
 
 export const NO_DATABASE_LABEL = 'holdfast.dev/no-database';
 export const NO_LEDGER_LABEL = 'holdfast.dev/no-ledger';

@@ -1,11 +1,10 @@
 /** Renders all Kubernetes objects of an application. Pure. */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
+import { defined, parseJson, shortDigest } from '@holdfast/base';
+import { isHeld, sideBySide, type Serving } from '@holdfast/engine/platform';
+import type { OwnerReference } from '@holdfast/kube';
+import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import type { App, Service } from '@holdfast/spec';
 import { jobObjects } from '../jobs/cron-jobs.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { onOneNode } from '../volumes/one-node.ts';
@@ -32,7 +31,6 @@ import {
   canaryDeployment,
   isScaledByLoad,
 } from './service-objects.ts';
-import { isHeld, sideBySide, type Serving } from '../../../../engine/src/release/serving.ts';
 import { awaitsOldVersion, type Occupant } from './recreate.ts';
 
 /** The inputs of rendering other than the application itself. */

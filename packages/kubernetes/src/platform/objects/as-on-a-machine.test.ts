@@ -1,8 +1,8 @@
 /** A file must mean the same on Kubernetes as on a machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, NAMESPACE, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
 import { routingStructure } from './routing-structure.ts';
 import { serviceEnvironment } from './service-environment.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { surroundings } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { NOT_RESTORED_YET } from '../../../../backup/src/messages.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { agentJob } from '../volumes/agent-job.ts';
 import { foundationLayer } from './application-objects.ts';

@@ -1,15 +1,17 @@
 /** The objects of an application's backups: one pod that follows the database, and a volume if the archive is a folder. Pure. */
 import { posix } from 'node:path';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.js';
-import { isBucket } from '../../../../backup/src/store/location.ts';
-import type { App, Backup } from '../../../../spec/src/model.ts';
-import { NOT_RESTORED_YET, stagingCopyOf } from '../../../../backup/src/messages.ts';
-import { neededSecrets } from '../../../../spec/src/needed-secrets.ts';
-import { backupSettings } from '../../../../engine/src/platform/backup-settings.ts';
-import { SETTINGS_VARIABLE, type BackupSettings } from '../../../../backup/src/settings.ts';
-import { credentialKeys } from '../../../../backup/src/store/store-variables.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { GROUP_CERTIFICATE } from '../../../../mariadb/src/group-certificate.ts';
+import { credentialKeys, isBucket } from '@holdfast/backup/options';
+import {
+  NOT_RESTORED_YET,
+  SETTINGS_VARIABLE,
+  stagingCopyOf,
+  type BackupSettings,
+} from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
+import { backupSettings } from '@holdfast/engine/platform';
+import { GROUP_CERTIFICATE } from '@holdfast/mariadb';
+import { neededSecrets, type App, type Backup } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import { agentCertificateName } from '../volumes/agent-protocol.ts';
 import {

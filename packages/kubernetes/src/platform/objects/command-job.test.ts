@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, IMAGES, podTemplates } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import { renderedObjects } from './rendered-objects.ts';
 import { commandSetOf, migrationCommand } from './command-job.ts';
 

@@ -2,10 +2,9 @@
  * The Job that runs the application's own migration command, such as a framework's. It uses a service's image and
  * environment, but with the account that may change the schema. Pure.
  */
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from '../../../../engine/src/platform/key-order.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from '@holdfast/engine/platform';
+import type { App, Service } from '@holdfast/spec';
 import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';

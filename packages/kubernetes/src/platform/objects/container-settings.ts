@@ -6,8 +6,8 @@ import type {
   SecurityContext,
   TopologySpreadConstraint,
 } from 'kubernetes-types/core/v1.js';
-import type { App, Resources } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { App, Resources } from '@holdfast/spec';
 import { ZONE_LABEL } from './names.ts';
 
 /** The user that Holdfast's own images run as, and the group that owns their volumes. */

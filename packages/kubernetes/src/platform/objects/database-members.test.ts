@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import { NO_LEASE, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, surroundings } from '../../../test/simulation/rendered.ts';
-import { NO_LEASE, type DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
 import { foundationLayer } from './application-objects.ts';
 
 function mayBeEvicted(lease: DatabaseLease | undefined): unknown {

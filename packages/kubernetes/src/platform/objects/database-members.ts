@@ -9,12 +9,10 @@ import type {
   TopologySpreadConstraint,
   ServicePort,
 } from 'kubernetes-types/core/v1.js';
-import { PLACEMENT_ORDER, type KeyOrder } from '../../../../engine/src/platform/key-order.ts';
-import type { App, Placement } from '../../../../spec/src/model.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { isMultiPrimary } from '../../../../spec/src/multi-primary.ts';
-import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
-import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
+import { PLACEMENT_ORDER, type KeyOrder } from '@holdfast/engine/platform';
+import type { DatabaseLease, MemberSettings } from '@holdfast/mariadb-ha/cluster';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { isMultiPrimary, type App, type Placement } from '@holdfast/spec';
 import { httpProbe, podFieldVariable } from './container-settings.ts';
 import {
   digest,

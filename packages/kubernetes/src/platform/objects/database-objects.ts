@@ -6,11 +6,10 @@ import type {
   Volume,
   ServicePort,
 } from 'kubernetes-types/core/v1.js';
-import type { App, ManagedDatabase } from '../../../../spec/src/model.ts';
-import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
-import type { DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { restartSettings } from '../../../../mariadb/src/settings/restart-settings.ts';
-import { settingsText } from '../../../../mariadb/src/settings/settings-file.ts';
+import { SMALL_MALLOC } from '@holdfast/base/processes';
+import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { restartSettings, settingsText } from '@holdfast/mariadb/settings';
+import type { App, ManagedDatabase } from '@holdfast/spec';
 import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
 import {
   MEMBER_SERVICE_PORTS,

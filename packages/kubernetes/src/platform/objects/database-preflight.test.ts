@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import type { ManagedDatabase } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL } from '../../../test/simulation/rendered.ts';
-import type { ManagedDatabase } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { databasePreflightJob, type DatabaseChange } from './database-preflight.ts';
 
 function set(image: string, cpu: string, memory: string): KubeObject {

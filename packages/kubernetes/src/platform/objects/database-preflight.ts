@@ -4,13 +4,10 @@
  * scheduled: it runs on the old server's node and requests the additional resources. Pure.
  */
 import type { Container } from 'kubernetes-types/core/v1.js';
-import type { App, ManagedDatabase } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { EXIT_USER } from '../../../../base/src/errors.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { PREFLIGHT_VARIABLE, type PreflightRequest } from '../../../../mariadb-ha/src/server/preflight-request.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
-import { quantity } from '../../../../kube/src/quantity.ts';
+import { defined, EXIT_USER, valueAt } from '@holdfast/base';
+import { quantity, type KubeObject } from '@holdfast/kube';
+import { PREFLIGHT_VARIABLE, type PreflightRequest } from '@holdfast/mariadb-ha/server';
+import type { App, ManagedDatabase } from '@holdfast/spec';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { UserError } from '@holdfast/base';
 import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
-import { UserError } from '../../../../base/src/errors.ts';
 import { drainSettings, maxDrainTime } from './drain-settings.ts';
 
 const env = {

@@ -1,5 +1,5 @@
 /** The settings of the drain sidecar, which it reads from its environment. */
-import { durationIn, textIn, type Environment } from '../../../../base/src/environment.ts';
+import { durationIn, textIn, type Environment } from '@holdfast/base';
 
 /**
  * How long the sidecar keeps asking unresponsive routers to release the remaining users, in ms. A pod's grace period

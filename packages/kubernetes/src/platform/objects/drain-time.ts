@@ -1,6 +1,6 @@
 /** The effective drain time of an instance on Kubernetes. Pure. */
-import type { Service } from '../../../../spec/src/model.ts';
-import { KILL_MARGIN_MS } from '../../../../engine/src/scaling/kill-margin.ts';
+import { KILL_MARGIN_MS } from '@holdfast/engine/watchers';
+import type { Service } from '@holdfast/spec';
 import { RELEASE_TIMEOUT_MS } from './drain-settings.ts';
 
 /** By default, node autoscalers wait this many ms for a pod before they kill it. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Container } from 'kubernetes-types/core/v1.js';
+import { valueAt } from '@holdfast/base';
 import { rendered } from '../../../test/simulation/rendered.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import { ANNOTATIONS } from './names.ts';
 
 function objects(web: object, cache: object = {}, database: object = {}) {

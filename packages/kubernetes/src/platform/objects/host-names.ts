@@ -3,9 +3,7 @@
  * pod's hosts file and not Services, so two Apps in one namespace may use the same names. Pure.
  */
 import type { Container, HostAlias, VolumeMount } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
-import { portsOf } from '../../../../spec/src/service-variables.ts';
+import { hasSqlProxy, portsOf, type App, type Service } from '@holdfast/spec';
 import { OWN_SECURITY, ownResources, podFieldVariable } from './container-settings.ts';
 import { manifest, type DesiredObject, type ManifestMeta } from './manifest.ts';
 import { labelsOf, namesOf, selectorOf } from './names.ts';

@@ -2,9 +2,8 @@
  * The containers that Holdfast adds to a service's pod: init containers that wait for the migrations, and then the sidecar.
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { hasDatabaseAccount } from '../../../../spec/src/service-access.ts';
-import { SET_VARIABLES } from '../../../../migrator/src/set-variables.ts';
+import { SET_VARIABLES } from '@holdfast/migrator/files';
+import { hasDatabaseAccount, type App, type Service } from '@holdfast/spec';
 import { CONTAINER_SECURITY, OWN_SECURITY, ownResources, type Images } from './container-settings.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';

@@ -3,7 +3,8 @@
  * Pure.
  */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import type { App } from '../../../../spec/src/model.ts';
+import type { Serving } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import {
   disruptionBudget,
   manifest,
@@ -22,7 +23,6 @@ import {
   type Images,
 } from './container-settings.ts';
 import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
-import type { Serving } from '../../../../engine/src/release/serving.ts';
 import { ownLiveness } from './own-probes.ts';
 
 export interface LedgerInput {

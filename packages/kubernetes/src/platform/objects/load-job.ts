@@ -1,7 +1,7 @@
 /** The Job that runs virtual users for `capacity` and `drill`, and the Secret with its input. Pure. */
 import type { Affinity } from 'kubernetes-types/core/v1.js';
-import type { App } from '../../../../spec/src/model.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
+import type { OwnerReference } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
 import { jobSpec, type PodOptions } from './pod.ts';

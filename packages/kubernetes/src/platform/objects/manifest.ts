@@ -12,10 +12,9 @@ import type {
 import type { Ingress, NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { PolicyRule, Role, RoleBinding } from 'kubernetes-types/rbac/v1.js';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { withSortedKeys, type KeyOrder } from '../../../../engine/src/platform/key-order.ts';
-import type { HttpRoute } from '../../../../kube/src/http-route.ts';
-import type { KubeObject, OwnerReference } from '../../../../kube/src/kube-object.ts';
+import { shortDigest } from '@holdfast/base';
+import { withSortedKeys, type KeyOrder } from '@holdfast/engine/platform';
+import type { HttpRoute, KubeObject, OwnerReference } from '@holdfast/kube';
 
 /** An object of any kind. */
 export type Manifest = KubeObject & Readonly<Record<string, unknown>>;

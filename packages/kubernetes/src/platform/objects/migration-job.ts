@@ -1,6 +1,6 @@
 /** The Jobs that apply a migration set, one for each phase. A Job is named after its set and never modified. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { App } from '@holdfast/spec';
 import {
   migrationFiles,
   migratorContainer,

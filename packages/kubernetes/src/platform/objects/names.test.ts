@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_COMBINED_NAME_LENGTH } from '../../../../spec/src/validation/cross-field.ts';
+import { MAX_COMBINED_NAME_LENGTH } from '@holdfast/spec/parse';
 import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import type { Manifest } from './manifest.ts';
 

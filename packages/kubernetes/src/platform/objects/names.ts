@@ -1,9 +1,6 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { SQL_PROXY_PORTS } from '../../../../spec/src/service-access.ts';
-import { DEFAULT_PORT } from '../../../../spec/src/service-variables.ts';
-import { isMultiPrimary } from '../../../../spec/src/multi-primary.ts';
-import { migratorUser } from '../../../../mariadb/src/accounts.ts';
+import { migratorUser } from '@holdfast/mariadb';
+import { DEFAULT_PORT, isMultiPrimary, SQL_PROXY_PORTS, type App } from '@holdfast/spec';
 
 /** The label on every object of an application. */
 export const APP_LABEL = 'holdfast.dev/app';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.js';
 import type { NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { networkPolicies } from './network-policies.ts';
 import { renderedObjects } from './rendered-objects.ts';
 

@@ -10,9 +10,8 @@ import type {
   NetworkPolicyPort,
 } from 'kubernetes-types/networking/v1.js';
 import type { LabelSelector, LabelSelectorRequirement } from 'kubernetes-types/meta/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { portsOf } from '../../../../spec/src/service-variables.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import { portsOf, type App, type Service } from '@holdfast/spec';
 import { AGENT_COMPONENT } from '../volumes/agent-job.ts';
 import { AGENT_PORT } from '../volumes/agent-protocol.ts';
 import { NO_DATABASE_LABEL, NO_LEDGER_LABEL } from './access-labels.ts';

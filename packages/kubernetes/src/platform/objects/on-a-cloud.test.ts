@@ -1,10 +1,10 @@
 /** What the objects need where nodes come and go, their disks are small, and a load balancer is slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import { podTemplates, rendered } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import type { StorageClass } from '../observe/claim-change.ts';
 import { ownershipWarnings, provisions } from '../volumes/volume-problems.ts';
 

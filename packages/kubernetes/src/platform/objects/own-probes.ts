@@ -1,6 +1,6 @@
 /** The kubelet's probes of Holdfast's own containers. Pure. */
 import type { Probe } from 'kubernetes-types/core/v1.js';
-import { LIVE_PATH } from '../../../../base/src/liveness/silence-text.ts';
+import { LIVE_PATH } from '@holdfast/base/liveness';
 import { httpProbe } from './container-settings.ts';
 
 /** Where the backup process and a volume agent serve their probe. */

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
-import { parseHistoryText } from '../../../../router/src/table-history.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
+import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '@holdfast/router/plan';
+import { equallyWeighted, parseHistoryText } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
 import { ownersData } from './owner-table-data.ts';
 
 const first = steadyTable(undefined, 'login', equallyWeighted(['login-a']));

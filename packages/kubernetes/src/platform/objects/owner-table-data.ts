@@ -1,10 +1,8 @@
 /** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { encodeStored } from '../../../../router/src/handoff/stored-table.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../../router/src/router/published-structure.ts';
-import { parseHistoryText, withChange, type TableChange } from '../../../../router/src/table-history.ts';
+import { OperationError, orUndefined } from '@holdfast/base';
+import { encodeStored } from '@holdfast/router/handoff';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '@holdfast/router/plan';
+import { parseHistoryText, withChange, type OwnerTable, type TableChange } from '@holdfast/router/tables';
 
 export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {
   readonly table: OwnerTable;

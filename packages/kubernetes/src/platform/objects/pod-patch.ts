@@ -1,6 +1,6 @@
 /** Applies a service's `podPatch`, with the rules of a Kubernetes strategic merge patch but without its directives. Pure. */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { isMap, valueAt } from '@holdfast/base';
 
 /** The lists that are merged item by item, with the field that identifies an item. Any other list is replaced. */
 const MERGE_KEYS: ReadonlyMap<string, string> = new Map([

@@ -1,7 +1,7 @@
 /** Every pod passes the restricted Pod Security Standard (https://kubernetes.io/docs/concepts/security/pod-security-standards/). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, podTemplates, rendered } from '../../../test/simulation/rendered.ts';
 import { loadJob } from './load-job.ts';
 

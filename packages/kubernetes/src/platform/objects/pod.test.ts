@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
 import { manifest } from './manifest.ts';
 import { jobSpec, podSpec } from './pod.ts';
 

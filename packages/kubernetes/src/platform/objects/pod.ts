@@ -4,9 +4,9 @@
  */
 import type { JobSpec, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.js';
 import type { PodSpec, Toleration } from 'kubernetes-types/core/v1.js';
-import type { App, Placement } from '../../../../spec/src/model.ts';
+import { defined } from '@holdfast/base';
+import type { App, Placement } from '@holdfast/spec';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import { defined } from '../../../../base/src/defined.ts';
 
 /** The fields that a caller may set. Each accepts `undefined`, so no caller needs a spread, which would hide a misspelt key. */
 type PodFields = {

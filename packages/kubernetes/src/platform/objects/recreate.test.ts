@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { ANNOTATIONS, labelsOf } from './names.ts';
 import { awaitsOldVersion, occupantsOf } from './recreate.ts';

@@ -4,8 +4,8 @@
  * replicas while anything of another version is left. Pure.
  */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
+import type { App, Service } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import type { Pod, StatefulSet } from '../observe/kinds.ts';
 import { ANNOTATIONS, namesOf, SERVICE_LABEL } from './names.ts';

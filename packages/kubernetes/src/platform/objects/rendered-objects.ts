@@ -2,10 +2,10 @@
  * Renders the objects that the controller would create, without a cluster, for `holdfast render --objects`. Secret
  * values are left out. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { adminUser, declaredUser, migratorUser, serviceUser } from '../../../../mariadb/src/accounts.ts';
-import { instanceCount } from '../../../../engine/src/scaling/instance-count.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { instanceCount } from '@holdfast/engine/watchers';
+import { RESOURCE_TYPES } from '@holdfast/kube';
+import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
 import {
   foundationLayer,
   migrationSource,

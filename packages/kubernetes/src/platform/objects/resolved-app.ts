@@ -1,9 +1,9 @@
 /**
  * A resolved application on Kubernetes, and the choice between the objects of the desired and the active spec. Pure.
  */
-import { shortDigest } from '../../../../base/src/digest.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
-import type { ResolvedApp } from '../../../../engine/src/platform/platform.ts';
+import { shortDigest } from '@holdfast/base';
+import type { ResolvedApp } from '@holdfast/engine/platform';
+import type { KubeObject } from '@holdfast/kube';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
 import { MIGRATOR_KEY, proxyKey, REPLICAS_KEY } from './service-environment.ts';

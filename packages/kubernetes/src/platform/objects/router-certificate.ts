@@ -1,15 +1,14 @@
 /** Reads the certificate from a Secret of type kubernetes.io/tls. Pure. */
-import { UserError } from '../../../../base/src/errors.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
+import { UserError } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
 import {
   CERTIFICATE_KEY,
   expiryWarning,
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
-} from '../../../../router/src/router/certificate.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+} from '@holdfast/router/certificates';
+import { tlsSecrets, type App } from '@holdfast/spec';
 
 export interface TlsSecret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { decodeStructure } from '../../../../router/src/router/published-structure.ts';
+import { valueAt } from '@holdfast/base';
+import { decodeStructure } from '@holdfast/router/plan';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { ingressObjects, publicUrl } from './router-ingress.ts';
 import { routingStructure } from './routing-structure.ts';
 

@@ -2,10 +2,9 @@
  * The objects that lead users from outside the cluster to the routers: an Ingress, or an HTTPRoute of the Gateway API.
  * Both forward whole hosts, because the routers choose the service. Pure.
  */
-import type { App, Ingress } from '../../../../spec/src/model.ts';
-import { isWildcard } from '../../../../router/src/request-match.ts';
-import { publicHosts } from '../../../../spec/src/public-hosts.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import { isWildcard } from '@holdfast/router/options';
+import { publicHosts, type App, type Ingress } from '@holdfast/spec';
 import { seconds } from './container-settings.ts';
 import { manifest, type Manifest, type ManifestMeta } from './manifest.ts';
 import { namesOf, PORTS } from './names.ts';

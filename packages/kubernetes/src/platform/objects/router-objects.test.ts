@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makeCertificate } from '../../../../testing/src/certificates.ts';
+import { decodeStructure } from '@holdfast/router/plan';
+import { appFromData } from '@holdfast/spec/parse';
+import { makeCertificate } from '@holdfast/testing/certificates';
 import { FULL, NAMESPACE, surroundings } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { decodeStructure } from '../../../../router/src/router/published-structure.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { routerLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';

@@ -1,9 +1,8 @@
 /** The objects of an application's routers. Each pod runs HAProxy and the process that configures it. Pure. */
 import type { PodSpec, ServicePort } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
-import type { PublishedStructure } from '../../../../router/src/router/published-structure.ts';
+import { defined } from '@holdfast/base';
+import type { PublishedStructure } from '@holdfast/router/plan';
+import { tlsSecrets, type App } from '@holdfast/spec';
 import {
   disruptionBudget,
   manifest,

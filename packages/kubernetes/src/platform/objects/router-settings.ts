@@ -1,7 +1,7 @@
 /** The settings of a router pod, which it reads from its environment. */
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { durationIn, textIn, type Environment } from '../../../../base/src/environment.ts';
+import { durationIn, textIn, type Environment } from '@holdfast/base';
 import { PORTS } from './names.ts';
 
 export interface RouterSettings {

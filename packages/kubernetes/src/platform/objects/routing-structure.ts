@@ -1,16 +1,19 @@
 /**
  * Builds the structure that is published to the routers. It has the routes and services, but not the instances. Pure.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import { listeningServices } from '../../../../spec/src/listening-services.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { backendsOf } from '../../../../engine/src/platform/app-backends.ts';
-import { isProxied, proxyHeaders } from '../../../../spec/src/router-proxies.ts';
-import type { PublishedStructure } from '../../../../router/src/router/published-structure.ts';
+import { defined } from '@holdfast/base';
+import {
+  backendsOf,
+  maintenanceRouting,
+  structureWith,
+  versionSplits,
+  type Serving,
+} from '@holdfast/engine/platform';
+import type { PublishedStructure } from '@holdfast/router/plan';
+import { isProxied, listeningServices, proxyHeaders, type App } from '@holdfast/spec';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 import { hasIngress, ingressPort } from './router-ingress.ts';
-import { maintenanceRouting, structureWith, versionSplits, type Serving } from '../../../../engine/src/release/serving.ts';
 
 /** An idle application's routers know no service, so no stopping instance waits for its sticky sessions. */
 export function routingStructure(app: App, namespace: string, serving?: Serving): PublishedStructure {

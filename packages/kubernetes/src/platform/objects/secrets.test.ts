@@ -1,14 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import {
-  FULL,
-  podTemplates,
-  prepared,
-  rendered,
-  surroundings,
-} from '../../../test/simulation/rendered.ts';
+import { UserError } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
+import { FULL, podTemplates, prepared, rendered, surroundings } from '../../../test/simulation/rendered.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { foundationLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';

@@ -2,25 +2,24 @@
  * Renders an application's Secrets. Existing values are kept, and missing ones are generated from the given source of
  * randomness. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { servicesWithAccount } from '../../../../spec/src/service-access.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { KEY_SEED_BYTES } from '../../../../backup/src/settings.ts';
-import { UserError } from '../../../../base/src/errors.ts';
+import { KEY_SEED_BYTES } from '@holdfast/backup/status';
+import { UserError } from '@holdfast/base';
+import { SecretIsMissing } from '@holdfast/engine/platform';
+import type { OwnerReference } from '@holdfast/kube';
+import { eraseToken } from '@holdfast/ledger/service';
 import {
   adminUser,
+  connectionUrl,
   declaredUser,
+  GROUP_CERTIFICATE,
   heartbeatUser,
   migratorUser,
   PASSWORD_BYTES,
   replicaUser,
   serviceUser,
-} from '../../../../mariadb/src/accounts.ts';
-import { GROUP_CERTIFICATE } from '../../../../mariadb/src/group-certificate.ts';
-import { connectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
-import { eraseToken } from '../../../../ledger/src/erase-token.ts';
-import { SecretIsMissing } from '../../../../engine/src/platform/platform.ts';
+} from '@holdfast/mariadb';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { servicesWithAccount, type App } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
 import type { MigrationFiles } from './injected-containers.ts';

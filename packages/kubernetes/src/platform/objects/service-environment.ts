@@ -1,24 +1,26 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
-import { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../../../../spec/src/database-variables.ts';
-import type { App, Service, ValueSource } from '../../../../spec/src/model.ts';
-import {
-  hasDatabaseAccount,
-  hasSqlProxy,
-  ledgerAccessOf,
-  USUAL_DATABASE_PORT,
-} from '../../../../spec/src/service-access.ts';
+import { UserError } from '@holdfast/base';
+import { migratorUser, serviceUser } from '@holdfast/mariadb';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
   addressVariables,
+  DATABASE_PARTS,
   expandTemplate,
+  getsDatabaseParts,
+  hasDatabaseAccount,
+  hasSqlProxy,
   layoutVariables,
+  ledgerAccessOf,
+  replacesUrl,
   templatesOf,
+  USUAL_DATABASE_PORT,
   variablesIn,
-} from '../../../../spec/src/service-variables.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { migratorUser, serviceUser } from '../../../../mariadb/src/accounts.ts';
-import { sessionVariables } from '../../../../sessions/src/protocol/session-variables.ts';
+  type App,
+  type Service,
+  type ValueSource,
+} from '@holdfast/spec';
 import { namesOf, PORTS, writePort } from './names.ts';
 import { PROXY_HOST } from './sql-proxy-settings.ts';
 

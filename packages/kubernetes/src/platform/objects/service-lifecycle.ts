@@ -1,7 +1,7 @@
 /** How the kubelet checks and stops a service's container. Pure. */
 import type { Container, LifecycleHandler, Probe } from 'kubernetes-types/core/v1.js';
-import type { Service } from '../../../../spec/src/model.ts';
-import { KILL_MARGIN_MS } from '../../../../engine/src/scaling/kill-margin.ts';
+import { KILL_MARGIN_MS } from '@holdfast/engine/watchers';
+import type { Service } from '@holdfast/spec';
 import { httpProbe, seconds } from './container-settings.ts';
 import { RELEASE_TIMEOUT_MS } from './drain-settings.ts';
 import { effectiveDrainTime } from './drain-time.ts';

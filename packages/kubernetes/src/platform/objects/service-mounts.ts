@@ -5,8 +5,8 @@ import type {
   VolumeMount,
   VolumeProjection,
 } from 'kubernetes-types/core/v1.js';
-import type { App, FileSource, Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { App, FileSource, Service } from '@holdfast/spec';
 import { binarySize } from './container-settings.ts';
 import { digest, manifest, type DesiredObject, type ManifestMeta } from './manifest.ts';
 import { labelsOf, namesOf } from './names.ts';

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '@holdfast/base';
+import { servingOf } from '@holdfast/engine/platform';
+import { drillCanary } from '@holdfast/engine/testing';
+import { appFromData } from '@holdfast/spec/parse';
 import {
   FULL,
   IMAGES,
@@ -13,10 +16,7 @@ import {
 import type { RenderContext } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
 import { routingStructure } from './routing-structure.ts';
-import { inSoak } from '../../../../testing/src/soak.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { drillCanary } from '../../../../engine/src/scaling/canary/drill-canary.ts';
-import { servingOf } from '../../../../engine/src/release/serving.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 /** A change to the file or to the render context. */
 interface Change {

@@ -2,13 +2,9 @@
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.js';
 import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.js';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { withSortedKeys } from '../../../../engine/src/platform/key-order.ts';
-import { isRouted } from '../../../../spec/src/listening-services.ts';
-import type { Service } from '../../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
-import { portsOf } from '../../../../spec/src/service-variables.ts';
-import { defined, nonEmpty } from '../../../../base/src/defined.ts';
-import { kubernetesRevisionHash } from '../../../../engine/src/platform/revision-hash.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import { kubernetesRevisionHash, withSortedKeys } from '@holdfast/engine/platform';
+import { hasSqlProxy, isRouted, portsOf, type Service } from '@holdfast/spec';
 import { hostEntries } from './host-names.ts';
 import { seconds } from './container-settings.ts';
 import {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, podTemplates, rendered, surroundings } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import { revisionHashes } from './application-objects.ts';
 import { patchedPod } from './pod-patch.ts';
 import { commandPod } from './service-pod.ts';

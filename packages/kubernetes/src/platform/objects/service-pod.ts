@@ -6,12 +6,9 @@ import type {
   PodTemplateSpec,
   SecurityContext,
 } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { containerWorkingDir } from '../../../../spec/src/platform-keys.ts';
-import { portsOf } from '../../../../spec/src/service-variables.ts';
-import { isUsedByMany } from '../../../../spec/src/volumes.ts';
-import { nonEmpty, defined } from '../../../../base/src/defined.ts';
-import { containerCommand, hasNonShellNames, plainWords } from '../../../../base/src/shell-command.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import { containerCommand, hasNonShellNames, plainWords } from '@holdfast/base/text';
+import { containerWorkingDir, isUsedByMany, portsOf, type App, type Service } from '@holdfast/spec';
 import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';

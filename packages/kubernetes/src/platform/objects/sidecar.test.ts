@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { IMAGES, surroundings } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
 import type { Pod } from '../observe/kinds.ts';
 import { newestSidecarImage } from '../observe/sql-proxy-container.ts';
 import { foundationLayer, revisionHashes } from './application-objects.ts';

@@ -3,9 +3,8 @@
  * drained, or does both. It is a native sidecar, so it stops after the service's container and lets a Job finish. Pure.
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { hasSqlProxy } from '../../../../spec/src/service-access.ts';
-import { nonEmpty, defined } from '../../../../base/src/defined.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import { hasSqlProxy, type App, type Service } from '@holdfast/spec';
 import { OWN_SECURITY, ownResources, podFieldVariable, seconds, type Images } from './container-settings.ts';
 import { effectiveDrainTime } from './drain-time.ts';
 import { ANNOTATIONS, namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } from './names.ts';

@@ -1,7 +1,7 @@
 /** The settings of the SQL proxy in a pod's sidecar, which it reads from its environment. Pure. */
-import { PRIMARY_WAIT } from '../../../../spec/src/service-access.ts';
-import { durationIn, textIn, type Environment } from '../../../../base/src/environment.ts';
-import { parseConnectionUrl, type ConnectionTarget } from '../../../../mariadb/src/connection-url.ts';
+import { durationIn, textIn, type Environment } from '@holdfast/base';
+import { parseConnectionUrl, type ConnectionTarget } from '@holdfast/mariadb';
+import { PRIMARY_WAIT } from '@holdfast/spec';
 
 /** The address on which the proxy takes SQL. It is not `localhost`, which many clients take for a Unix socket. */
 export const PROXY_HOST = '127.0.0.1';

@@ -1,8 +1,8 @@
 /** The Job that checks the tables of a running database before its servers restart for another topology. Pure. */
 import type { Container } from 'kubernetes-types/core/v1.js';
-import type { App } from '../../../../spec/src/model.ts';
-import type { SeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { App } from '@holdfast/spec';
 import { PREFLIGHT_COMPONENT } from './database-preflight.ts';
 import { jobSpec, onePodAtATime, type PodOptions } from './pod.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';

@@ -1,8 +1,8 @@
 /** The user's own Secrets and ConfigMaps that a service refers to. Pure. */
-import type { Service, ValueSource } from '../../../../spec/src/model.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { withSortedKeys } from '../../../../engine/src/platform/key-order.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { shortDigest } from '@holdfast/base';
+import { withSortedKeys } from '@holdfast/engine/platform';
+import type { KubeObject } from '@holdfast/kube';
+import type { Service, ValueSource } from '@holdfast/spec';
 
 export interface UserObjectRef {
   readonly kind: 'Secret' | 'ConfigMap';

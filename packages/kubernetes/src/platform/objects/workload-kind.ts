@@ -1,5 +1,4 @@
-import type { Service } from '../../../../spec/src/model.ts';
-import { hasOwnVolumes } from '../../../../spec/src/volumes.ts';
+import { hasOwnVolumes, type Service } from '@holdfast/spec';
 
 /**
  * Only a StatefulSet can give each instance a volume that its successor gets too, and waits until a pod is gone before it replaces

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Database } from '../../../../spec/src/model.ts';
+import type { Database } from '@holdfast/spec';
 import { databaseClaim, impossibleChange, pendingGrowth, possibleChange } from './claim-change.ts';
 import type { Condition, PersistentVolumeClaim } from './kinds.ts';
 

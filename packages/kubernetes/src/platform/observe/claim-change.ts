@@ -3,10 +3,9 @@
  * on a claim that has none, and growing a claim whose class supports expansion. Everything else is immutable, so it is
  * reported instead of attempted. Pure.
  */
-import type { Database } from '../../../../spec/src/model.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { quantity, type KubeObject } from '@holdfast/kube';
+import type { Database } from '@holdfast/spec';
 import { binarySize } from '../objects/container-settings.ts';
-import { quantity } from '../../../../kube/src/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 export interface ClaimChange {

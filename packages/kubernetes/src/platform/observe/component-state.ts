@@ -1,5 +1,5 @@
 /** Tells whether the routers or the ledger serve, for which one pod is enough. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import { isConditionTrue, isOnUnreachableNode, type Deployment, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 

@@ -2,9 +2,8 @@
  * Finds where a live object differs from the desired one. Only desired fields are compared, because the API server adds
  * defaults and other managers may own other fields. Pure.
  */
-import { isMap } from '../../../../base/src/raw-value.ts';
-import type { FieldTree } from '../../../../kube/src/managed-fields.ts';
-import { quantity } from '../../../../kube/src/quantity.ts';
+import { isMap } from '@holdfast/base';
+import { quantity, type FieldTree } from '@holdfast/kube';
 
 /**
  * Returns the path of the first difference, such as `spec.replicas`, or undefined if there is none.

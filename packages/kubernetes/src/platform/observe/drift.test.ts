@@ -1,7 +1,7 @@
 /** Applied objects that were changed by an admission controller, or later by hand. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FieldTree } from '../../../../kube/src/managed-fields.ts';
+import type { FieldTree } from '@holdfast/kube';
 import type { Manifest } from '../objects/manifest.ts';
 import { driftOf } from './drift.ts';
 

@@ -2,9 +2,8 @@
  * Decides whether an object must be applied again. Changes by admission controllers (raised requests, an image from a
  * mirror, a policy's defaults) are the cluster's intent and do not count as drift. Pure.
  */
+import { appliedFields, type KubeObject } from '@holdfast/kube';
 import { appliedHash } from '../objects/resolved-app.ts';
-import { appliedFields } from '../../../../kube/src/managed-fields.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import { differenceOf } from './difference.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { KubeClient } from '@holdfast/kube';
 import { JOB_LABEL } from '../jobs/observe-jobs.ts';
 import { FailedOutput } from './failed-output.ts';
 import type { Pod } from './kinds.ts';

@@ -2,10 +2,9 @@
  * Completes the output of failed containers. The kubelet keeps only its last 80 lines or 2 KiB in the pod's status, which for many
  * programs is the end of a stack trace without the error.
  */
-import { excerpt } from '../../../../base/src/excerpt.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { objectPath, RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { sleep } from '@holdfast/base';
+import { excerpt } from '@holdfast/base/text';
+import { objectPath, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import { JOB_LABEL } from '../jobs/observe-jobs.ts';
 import type { ContainerStatus, Pod } from './kinds.ts';
 

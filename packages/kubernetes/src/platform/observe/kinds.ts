@@ -1,5 +1,5 @@
 /** The fields that Holdfast reads from Kubernetes objects, and helpers to read them. */
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 import { PORTS, SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
 
 export interface Condition {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import type { Pod } from './kinds.ts';
 import { heldVolume } from './lost-node.ts';

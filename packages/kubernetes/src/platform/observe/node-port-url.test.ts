@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { nodePortUrl, type NodePortInput } from './node-port-url.ts';
 
 const node = (name: string, address: string, status = 'True', type = 'InternalIP'): object => ({

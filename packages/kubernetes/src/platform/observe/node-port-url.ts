@@ -1,9 +1,9 @@
 /** Finds the URL of routers that are published on a port of the nodes. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { byCode } from '../../../../base/src/format.ts';
-import { hostAndPort } from '../../../../base/src/host-and-port.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
+import { byCode } from '@holdfast/base/text';
+import type { KubeObject } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 import { isConditionTrue, type Node, type Pod } from './kinds.ts';
 
 export interface NodePortInput {

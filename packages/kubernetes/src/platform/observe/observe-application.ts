@@ -2,23 +2,28 @@
  * Builds the observation of an application on Kubernetes from a snapshot of the cluster and from requests to its
  * routers.
  */
-import { hostAndPort } from '../../../../base/src/host-and-port.ts';
-import { defined, nonEmpty } from '../../../../base/src/defined.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import { hostAndPort } from '@holdfast/base/network';
 import {
   blockedDatabase,
   databaseOf,
+  sideBySide,
+  sideOf,
   type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
+  type LedgerObservation,
   type MigrationsObservation,
   type Observation,
   type RolloutObservation,
-  type LedgerObservation,
-} from '../../../../engine/src/platform/observation.ts';
-import type { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
+} from '@holdfast/engine/platform';
+import type { LoadSampler } from '@holdfast/engine/watchers';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { commitsAlone, failedOverAt, failedOverFrom } from '@holdfast/mariadb-ha/cluster';
+import { comparisonStatus } from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { OwnerTable } from '@holdfast/router/tables';
+import type { App, Service } from '@holdfast/spec';
 import type { AppSessions } from '../handoff/app-sessions.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { observeJobs } from '../jobs/observe-jobs.ts';
@@ -72,12 +77,8 @@ import { hasNewSettings, recordMap } from './observe-settings.ts';
 import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { unmetRequest, oneNodeWarnings, storageIn } from '../volumes/volume-problems.ts';
-import { commitsAlone, failedOverAt, failedOverFrom } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { comparisonStatus } from '../../../../mariadb-ha/src/verify/comparison-record.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
 import { componentState, type ComponentInput } from './component-state.ts';
 import { refusalOf } from './pod-refusal.ts';
-import { sideBySide, sideOf } from '../../../../engine/src/release/serving.ts';
 import { observeEventHold, observeOpenToUsers } from './observe-maintenance.ts';
 import { awaitsOldVersion, occupantsOf } from '../objects/recreate.ts';
 import { workloadKind } from '../objects/workload-kind.ts';

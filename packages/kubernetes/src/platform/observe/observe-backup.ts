@@ -1,10 +1,8 @@
 /** Converts the backup pod and its report into an observation. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { POD_IS_WAITING } from '../../../../backup/src/messages.ts';
-import { observedBackup } from '../../../../backup/src/report.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import type { BackupObservation } from '../../../../engine/src/platform/observation.ts';
+import { observedBackup, POD_IS_WAITING } from '@holdfast/backup/status';
+import { defined, shortDigest } from '@holdfast/base';
+import type { BackupObservation } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';

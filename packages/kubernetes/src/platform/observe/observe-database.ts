@@ -1,7 +1,7 @@
 /** Converts the pod of a database server into an observation. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { mismatchProblem } from '../../../../mariadb-ha/src/server/data-record.ts';
-import type { DatabaseMember } from '../../../../engine/src/platform/observation.ts';
+import { defined } from '@holdfast/base';
+import type { DatabaseMember } from '@holdfast/engine/platform';
+import { mismatchProblem } from '@holdfast/mariadb-ha/server';
 import type { AgentReport } from '../database/single-agents.ts';
 import {
   conditionOf,

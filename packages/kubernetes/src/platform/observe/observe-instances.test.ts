@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import { appFromData } from '@holdfast/spec/parse';
 import type { ContainerState, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';
 

@@ -1,7 +1,7 @@
 /** Converts pods into instance observations. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import type { InstanceObservation, InstanceState } from '../../../../engine/src/platform/observation.ts';
+import { defined } from '@holdfast/base';
+import type { InstanceObservation, InstanceState } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import { serviceContainer } from '../handoff/member-liveness.ts';
 import { ANNOTATIONS, SERVICE_LABEL } from '../objects/names.ts';
 import {

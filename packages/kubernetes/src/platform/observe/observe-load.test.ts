@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import type { RouterState } from '../../../../router/src/router/router-state.ts';
-import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
-import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import { LoadSampler } from '@holdfast/engine/watchers';
+import type { RouterState } from '@holdfast/router/plan';
+import { appFromData } from '@holdfast/spec/parse';
+import { sampleInstance } from '@holdfast/engine/testing/sample-observations';
 import type { Pod } from './kinds.ts';
 import { observeLoad } from './observe-load.ts';
 

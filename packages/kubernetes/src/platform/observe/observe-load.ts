@@ -2,16 +2,16 @@
  * Samples the load of services that scale by sessions or requests. Holdfast scales these itself, because a
  * HorizontalPodAutoscaler has neither metric.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
+import { defined } from '@holdfast/base';
+import type { InstanceObservation } from '@holdfast/engine/platform';
 import {
   scalesByStickySessions,
   scalesByTraffic,
   type InstanceLoad,
   type LoadSample,
-} from '../../../../engine/src/scaling/load.ts';
-import type { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+  type LoadSampler,
+} from '@holdfast/engine/watchers';
+import type { App, Service } from '@holdfast/spec';
 import type { RouterStates } from '../routers/router-states.ts';
 import type { Pod } from './kinds.ts';
 

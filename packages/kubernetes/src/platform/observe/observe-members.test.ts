@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import { NO_LEASE, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, NAMESPACE } from '../../../test/simulation/rendered.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { commandJob, migrationCommand } from '../objects/command-job.ts';
 import type { Pod, StatefulSet } from './kinds.ts';

@@ -1,14 +1,22 @@
 /** Observes the roles in a database with several servers, and picks the next server to restart. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import { membersUpdate } from '../../../../mariadb-ha/src/cluster/added-members.ts';
-import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { checkResize, type ResizeDecision } from '../../../../mariadb-ha/src/cluster/resize-check.ts';
-import { nextToRestart, whyRestartWaits } from '../../../../mariadb-ha/src/cluster/restart-order.ts';
-import { failoverReadiness, type FailoverReadiness } from '../../../../mariadb-ha/src/cluster/failover-readiness.ts';
-import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined, orUndefined } from '@holdfast/base';
+import type { DatabaseObservation } from '@holdfast/engine/platform';
+import {
+  checkResize,
+  membersUpdate,
+  topologyOf,
+  type DatabaseLease,
+  type LeaseChange,
+  type ResizeDecision,
+} from '@holdfast/mariadb-ha/cluster';
+import {
+  failoverReadiness,
+  nextToRestart,
+  whyRestartWaits,
+  type FailoverReadiness,
+} from '@holdfast/mariadb-ha/status';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { App } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
 import { MEMBERS_VARIABLE, memberSettings } from '../objects/database-members.ts';

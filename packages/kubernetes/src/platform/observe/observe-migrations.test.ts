@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { failureReportText } from '@holdfast/migrator/files';
 import type { Job, Pod } from './kinds.ts';
 import { isFinished } from './kinds.ts';
 import { isCommandRunning, observeMigrations, startProblem } from './observe-migrations.ts';
-import { failureReportText } from '../../../../migrator/src/job-report.ts';
 
 const SET = 'set1';
 

@@ -1,13 +1,12 @@
 /** Converts the migration Jobs into an observation. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { quoted } from '../../../../base/src/quoted-text.ts';
-import { readFailureReport, readNames, readReport, type JobReport } from '../../../../migrator/src/job-report.ts';
+import { defined, valueAt } from '@holdfast/base';
+import { quoted } from '@holdfast/base/text';
 import {
   MAY_HANG_AFTER_MS,
   type ContractObservation,
   type MigrationsObservation,
-} from '../../../../engine/src/platform/observation.ts';
+} from '@holdfast/engine/platform';
+import { readFailureReport, readNames, readReport, type JobReport } from '@holdfast/migrator/files';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { conditionOf, isConditionTrue, isFinished, time, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import type { ObjectObservation } from '@holdfast/engine/platform';
+import { appFromData } from '@holdfast/spec/parse';
 import { APP_UID, FULL, NAMESPACE, prepared } from '../../../test/simulation/rendered.ts';
-import type { ObjectObservation } from '../../../../engine/src/platform/observation.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from '../cluster-view.ts';
 import { manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';

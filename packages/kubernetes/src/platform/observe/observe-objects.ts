@@ -1,6 +1,6 @@
 /** Compares an application's desired objects with the live ones, and finds orphans. Pure. */
-import type { ObjectObservation } from '../../../../engine/src/platform/observation.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { ObjectObservation } from '@holdfast/engine/platform';
+import type { KubeObject } from '@holdfast/kube';
 import { ALL_OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
 import { PREFLIGHT_COMPONENT } from '../objects/database-preflight.ts';
 import { ANNOTATIONS, databaseServers, namesOf, SERVICE_LABEL } from '../objects/names.ts';

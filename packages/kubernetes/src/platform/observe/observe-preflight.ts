@@ -1,7 +1,6 @@
 /** Decides whether a database change must wait for preflight Jobs, and observes them. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { EXIT_USER } from '../../../../base/src/errors.ts';
-import type { DatabasePreflight } from '../../../../engine/src/platform/observation.ts';
+import { defined, EXIT_USER } from '@holdfast/base';
+import type { DatabasePreflight } from '@holdfast/engine/platform';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { databasePreflightJob, replacementOf } from '../objects/database-preflight.ts';
 import type { ManifestMeta, Manifest } from '../objects/manifest.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { databaseOf } from '../../../../engine/src/platform/observation.ts';
+import { databaseOf } from '@holdfast/engine/platform';
 import { labelsOf } from '../objects/names.ts';
 import { observeRedundancy, type RedundancyInput } from './observe-redundancy.ts';
 

@@ -1,6 +1,6 @@
 /** Finds the missing redundancy that could make a working application go down at the next failure. Pure. */
-import { defined, nonEmpty } from '../../../../base/src/defined.ts';
-import type { DatabaseObservation, RedundancyObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined, nonEmpty } from '@holdfast/base';
+import type { DatabaseObservation, RedundancyObservation } from '@holdfast/engine/platform';
 import { isConditionTrue, unreachableNodes, type Deployment, type Node, type Pod } from './kinds.ts';
 import { sharedNodes } from './placement.ts';
 import { podProblem } from './pod-problem.ts';

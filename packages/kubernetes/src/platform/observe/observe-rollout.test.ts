@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../../spec/src/model.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
-import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
+import { sampleInstance } from '@holdfast/engine/testing/sample-observations';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { Deployment, Pod } from './kinds.ts';
 import { observeInstances } from './observe-instances.ts';

@@ -1,6 +1,11 @@
 /** Observes the progress of the rollout of a Deployment or StatefulSet. Pure. */
-import type { InstanceObservation, RolloutObservation } from '../../../../engine/src/platform/observation.ts';
-import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../../../engine/src/platform/time-with-database.ts';
+import {
+  hadTimeWithDatabase,
+  isDatabaseDown,
+  type DatabaseClock,
+  type InstanceObservation,
+  type RolloutObservation,
+} from '@holdfast/engine/platform';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { RELEASE_MARGIN } from '../objects/service-objects.ts';
 import { conditionOf, time, type Deployment, type Pod } from './kinds.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, NAMESPACE, prepared } from '../../../test/simulation/rendered.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
-import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
+import { sampleInstance } from '@holdfast/engine/testing/sample-observations';
 import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
 const ACTIVE = prepared(appFromData(FULL));

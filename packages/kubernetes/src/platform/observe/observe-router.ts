@@ -3,10 +3,10 @@
  * taken as the state that they use or are about to use. A router holds back a table until it knows all its owners.
  * Pure.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import { listeningServices } from '../../../../spec/src/listening-services.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import type { BackendObservation, InstanceObservation, RouterObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined } from '@holdfast/base';
+import type { BackendObservation, InstanceObservation, RouterObservation } from '@holdfast/engine/platform';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { listeningServices } from '@holdfast/spec';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { publicUrl } from '../objects/router-ingress.ts';
 import { componentState, type ComponentInput } from './component-state.ts';

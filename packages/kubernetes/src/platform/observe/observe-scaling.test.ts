@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import type { ScalingObservation } from '@holdfast/engine/platform';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL } from '../../../test/simulation/rendered.ts';
-import type { ScalingObservation } from '../../../../engine/src/platform/observation.ts';
 import type { HorizontalPodAutoscaler } from './kinds.ts';
 import { observeScaling } from './observe-scaling.ts';
 

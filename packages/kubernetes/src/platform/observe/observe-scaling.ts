@@ -1,6 +1,6 @@
 /** Observes whether the autoscalers are receiving metrics. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import type { ScalingObservation } from '../../../../engine/src/platform/observation.ts';
+import type { ScalingObservation } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import { isScaledByLoad } from '../objects/service-objects.ts';
 import { conditionOf, type HorizontalPodAutoscaler } from './kinds.ts';
 

@@ -2,17 +2,16 @@
  * Compares `database.settings` with what the servers were given. Those that need a restart are in the pod template. The
  * dynamic ones are in the ConfigMap of the data record, which the pods mount. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { publishedSettings } from '../../../../engine/src/platform/published-settings.ts';
-import { SETTINGS_FILE, settingsText } from '../../../../mariadb/src/settings/settings-file.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { publishedSettings } from '@holdfast/engine/platform';
+import { EVENT_HOLD_FILE } from '@holdfast/mariadb-ha/status';
+import { SETTINGS_FILE, settingsText } from '@holdfast/mariadb/settings';
+import type { App } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { settingsVariable } from '../objects/database-objects.ts';
 import { containerOf } from '../objects/database-preflight.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';
 import type { ConfigMap, Pod } from './kinds.ts';
-import { EVENT_HOLD_FILE } from '../../../../mariadb-ha/src/events/event-hold.ts';
 
 /** Returns the ConfigMap with the desired settings, or undefined if it has them or does not exist yet. */
 export function settingsChange(app: App, view: ClusterView, ref: AppRef): ConfigMap | undefined {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { valueAt } from '@holdfast/base';
+import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
+import type { SeveralServers } from '@holdfast/mariadb/options';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, surroundings } from '../../../test/simulation/rendered.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { SeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { NO_LEASE } from '../../../../mariadb-ha/src/cluster/lease.ts';
 import { foundationLayer } from '../objects/application-objects.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import type { Job, Pod } from './kinds.ts';

@@ -1,10 +1,10 @@
 /** Whether a topology change has to wait for the check of the tables, and what the check has found. Pure. */
-import { defined } from '../../../../base/src/defined.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { topologyOf, type DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { DatabasePreflight } from '../../../../engine/src/platform/observation.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { defined } from '@holdfast/base';
+import type { DatabasePreflight } from '@holdfast/engine/platform';
+import type { KubeObject } from '@holdfast/kube';
+import { topologyOf, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { App } from '@holdfast/spec';
 import { containerOf } from '../objects/database-preflight.ts';
 import type { ManifestMeta, Manifest } from '../objects/manifest.ts';
 import { tableCheckJob } from '../objects/table-check-job.ts';

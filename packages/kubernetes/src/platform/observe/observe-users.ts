@@ -1,7 +1,7 @@
 /** Fetches the user counts of instances from the routers. */
-import type { App } from '../../../../spec/src/model.ts';
-import { instanceCount } from '../../../../engine/src/scaling/instance-count.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import { instanceCount } from '@holdfast/engine/watchers';
+import type { App } from '@holdfast/spec';
 import type { RouterStates } from '../routers/router-states.ts';
 
 /**

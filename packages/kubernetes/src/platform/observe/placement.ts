@@ -1,5 +1,5 @@
 /** Finds the nodes that can run pods, and the pods that share a node unnecessarily. Pure. */
-import { listed } from '../../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
 import { SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
 import { isConditionTrue, type Node, type Pod } from './kinds.ts';
 

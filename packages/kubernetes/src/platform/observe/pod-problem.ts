@@ -1,7 +1,7 @@
 /** Explains why a pod is not working, with Kubernetes' own message and a remedy if one is known. Pure. */
+import { quoted } from '@holdfast/base/text';
 import { SERVICE_LABEL, SIDECAR_NAMES } from '../objects/names.ts';
 import { conditionOf, time, type ContainerState, type ContainerStatus, type Pod } from './kinds.ts';
-import { quoted } from '../../../../base/src/quoted-text.ts';
 
 /** Waiting reasons that are unlikely to resolve by themselves. */
 const FAILURES = new Set([

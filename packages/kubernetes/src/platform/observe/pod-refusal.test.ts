@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 import { isRefusedForGood, refusalOf, withRefusal, type Workload } from './pod-refusal.ts';
 
 const at = (second: number): string => new Date(second * 1000).toISOString();

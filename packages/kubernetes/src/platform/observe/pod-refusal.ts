@@ -2,8 +2,8 @@
  * Finds out why Kubernetes does not create a workload's pods: a quota, Pod Security, a LimitRange or a webhook. A Deployment says it
  * in its condition `ReplicaFailure`. The other kinds only write Events, which are turned into the same condition here. Pure.
  */
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
 import { conditionOf, isFinished, time, type Condition, type Deployment } from './kinds.ts';
 
 /** Selects the Events about a pod or Job that could not be created. */

@@ -1,7 +1,7 @@
 /** Summarizes an App's kstatus conditions for a client that waits for it. Pure. */
+import { unquoted } from '@holdfast/base/text';
 import { unadoptedRelease } from '../state/helm-release.ts';
 import type { AppObject, Condition } from './kinds.ts';
-import { unquoted } from '../../../../base/src/quoted-text.ts';
 
 export interface Readiness {
   /** `unseen` means that the controller has not observed the latest change yet. */

@@ -2,8 +2,8 @@
  * Describes what keeps users from reaching the routers, or soon will: certificates, and a Gateway that does not accept
  * the route. None of it blocks a release. Pure.
  */
-import type { App, Gateway } from '../../../../spec/src/model.ts';
-import type { HttpRoute } from '../../../../kube/src/http-route.ts';
+import type { HttpRoute } from '@holdfast/kube';
+import type { App, Gateway } from '@holdfast/spec';
 import { certificateProblems, type TlsSecret } from '../objects/router-certificate.ts';
 import { issuedSecret } from '../objects/router-ingress.ts';
 

@@ -4,7 +4,7 @@
  */
 import { get } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { problemsIn } from '../../../../base/src/liveness/silence-text.ts';
+import { problemsIn } from '@holdfast/base/liveness';
 import type { Pod } from './kinds.ts';
 import { failingProbe, type ReadinessProbe } from './readiness-probe.ts';
 import { suspectProbe, type LiveProbe } from './unresponsive-containers.ts';

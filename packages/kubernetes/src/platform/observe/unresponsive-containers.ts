@@ -2,9 +2,8 @@
  * Finds Holdfast's own containers that may hang. The kubelet only says that a pod is unready, which has many causes, so the controller
  * repeats the liveness probe of such a pod. Pure.
  */
-import { LIVE_PATH } from '../../../../base/src/liveness/silence-text.ts';
-import { PROCESSES, type ProcessOn } from '../../../../engine/src/platform/components.ts';
-import type { UnresponsiveProcess } from '../../../../engine/src/platform/status.ts';
+import { LIVE_PATH } from '@holdfast/base/liveness';
+import { PROCESSES, type ProcessOn, type UnresponsiveProcess } from '@holdfast/engine/status';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { ContainerSpec, Pod } from './kinds.ts';
 import type { ReadinessProbe } from './readiness-probe.ts';

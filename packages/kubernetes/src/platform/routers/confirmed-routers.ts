@@ -2,8 +2,8 @@
  * Tracks which routers are confirmed to use the published configuration. A router is polled until it does, and again
  * only after it restarts or the configuration changes. A stable application causes no requests.
  */
-import { restartDelay, type Backoff } from '../../../../base/src/backoff.ts';
-import type { RouterState } from '../../../../router/src/router/router-state.ts';
+import { restartDelay, type Backoff } from '@holdfast/base';
+import type { RouterState } from '@holdfast/router/plan';
 import { conditionOf, type Pod } from '../observe/kinds.ts';
 import { routingLag, type ExpectedRouting } from './routing-lag.ts';
 

@@ -1,18 +1,18 @@
 /** A client for the state API of an application's routers. A failed request yields undefined, never an error. */
 import type * as z from 'zod';
-import { inUrl } from '../../../../base/src/host-and-port.ts';
+import { inUrl } from '@holdfast/base/network';
+import type { VersionProbes } from '@holdfast/engine/platform';
+import { sendOnce, withDefaultHost } from '@holdfast/engine/status';
 import {
   instanceState,
   routerState,
   TOKEN_HEADER,
-  type RouterState,
   versionCounters,
-} from '../../../../router/src/router/router-state.ts';
+  type RouterState,
+} from '@holdfast/router/plan';
 import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
-import type { VersionProbes } from '../../../../engine/src/platform/platform.ts';
-import { sendOnce, withDefaultHost } from '../../../../engine/src/platform/smoke-request.ts';
 
 /** The request timeout, in ms. */
 const TIMEOUT = 1_000;

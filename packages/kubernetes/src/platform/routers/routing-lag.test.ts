@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { RouterState } from '@holdfast/router/plan';
+import { equallyWeighted } from '@holdfast/router/tables';
+import { steadyTable } from '@holdfast/router/testing';
+import { appFromData } from '@holdfast/spec/parse';
 import { FULL, prepared } from '../../../test/simulation/rendered.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
-import { steadyTable } from '../../../../router/src/tables/steady.ts';
-import type { RouterState } from '../../../../router/src/router/router-state.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
 import type { Pod } from '../observe/kinds.ts';
 import { expectedRouting, routingLag, servingRouters } from './routing-lag.ts';
 

@@ -2,11 +2,10 @@
  * Checks that users are really being served: every router must use the published structure and owner tables, and know
  * all ready instances. Pure.
  */
-import { listeningServices } from '../../../../spec/src/listening-services.ts';
-import type { Stateful } from '../../../../spec/src/model.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import type { RouterState } from '../../../../router/src/router/router-state.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { RouterState } from '@holdfast/router/plan';
+import type { OwnerTable } from '@holdfast/router/tables';
+import { listeningServices, type Stateful } from '@holdfast/spec';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { isConditionTrue, isOnUnreachableNode, type Pod } from '../observe/kinds.ts';
 

@@ -3,22 +3,22 @@
  * the hash of a rejected one. Specs are stored as the user wrote them and parsed like any other. Manual overrides are
  * in the App's annotations, where `kubectl` shows them.
  */
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import type { ControllerState, ControllerStateStore } from '../../../../engine/src/platform/platform.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
+import { defined, orUndefined, UserError } from '@holdfast/base';
+import type {
+  ControllerState,
+  ControllerStateStore,
+  Maintenance,
+  ReplicaSiteRole,
+} from '@holdfast/engine/platform';
+import { rolloutRequestsSchema, type RolloutRequests } from '@holdfast/engine/status';
+import type { Canaries } from '@holdfast/engine/watchers';
+import type { KubeClient, OwnerReference } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
+import { unlessEmpty } from '@holdfast/spec/parse';
 import { digest, manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
 import type { AppObject, ConfigMap } from '../observe/kinds.ts';
 import { encodeStateData, stateEntryValue } from './state-encoding.ts';
-import type { Canaries } from '../../../../engine/src/scaling/canary/canary.ts';
-import { rolloutRequestsSchema } from '../../../../engine/src/platform/rollout-status.ts';
-import { unlessEmpty } from '../../../../spec/src/to-service.ts';
-import type { Maintenance, ReplicaSiteRole } from '../../../../engine/src/release/state.ts';
-import type { RolloutRequests } from '../../../../engine/src/scaling/rollout-request.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;

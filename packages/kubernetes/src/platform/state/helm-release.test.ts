@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { KubeClient } from '@holdfast/kube';
 import { adoptRelease, unadoptedRelease } from './helm-release.ts';
 import type { AppObject } from '../observe/kinds.ts';
 

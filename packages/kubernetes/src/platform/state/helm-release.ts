@@ -4,10 +4,8 @@
  * release, and the controller adopts it once.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { parseJson, valueAt } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
 import { digest } from '../objects/manifest.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';

@@ -1,8 +1,7 @@
 /** What an App's notifications need from the cluster: a ConfigMap for their state, and the Secrets with their URLs. */
-import type { SecretSource } from '../../../../spec/src/model.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { UserError } from '@holdfast/base';
+import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import type { SecretSource } from '@holdfast/spec';
 import { manifest, ownerOf } from '../objects/manifest.ts';
 import type { AppObject, ConfigMap, Secret } from '../observe/kinds.ts';
 

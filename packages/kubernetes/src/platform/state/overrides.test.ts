@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
+import { UserError } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { restartsOf, scaleOf } from './config-map-state-store.ts';
 import type { AppObject } from '../observe/kinds.ts';
 import { restartAnnotations, scaleAnnotations } from './overrides.ts';

@@ -1,6 +1,7 @@
 /** Builds the App annotations that hold manual overrides from `scale`, `restart` and `rollout`. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
-import { requireService, requireWithinBounds } from '../../../../engine/src/scaling/override-checks.ts';
+import { nextMaintenance } from '@holdfast/engine/platform';
+import { requireService, requireWithinBounds, type RolloutRequests } from '@holdfast/engine/status';
+import type { App } from '@holdfast/spec';
 import {
   maintenanceOf,
   restartsOf,
@@ -10,8 +11,6 @@ import {
 } from './config-map-state-store.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';
-import type { RolloutRequests } from '../../../../engine/src/scaling/rollout-request.ts';
-import { nextMaintenance } from '../../../../engine/src/release/state.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 

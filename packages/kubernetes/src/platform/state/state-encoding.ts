@@ -4,7 +4,7 @@
  * resort the oldest releases are dropped. Pure.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { parseJson, orUndefined } from '../../../../base/src/or-undefined.ts';
+import { orUndefined, parseJson } from '@holdfast/base';
 
 /** The capacity of a ConfigMap in bytes, with room left for the keys. */
 const MAX_DATA_BYTES = 1_000_000;

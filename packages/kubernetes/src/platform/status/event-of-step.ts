@@ -1,7 +1,6 @@
 /** Maps steps to Kubernetes Events. Pure. */
-import { describeStep, type ClusterStep } from '../../../../engine/src/platform/step.ts';
+import { describeStep, type ClusterStep, type ReleaseStep } from '@holdfast/engine/platform';
 import type { AppEvent } from './events.ts';
-import type { ReleaseStep } from '../../../../engine/src/release/state.ts';
 
 /** Returns undefined for routine steps. */
 export function eventOf(step: ReleaseStep | ClusterStep): AppEvent | undefined {

@@ -1,9 +1,9 @@
 /** Writes Kubernetes Events about an App. They are only for `kubectl describe`; nothing depends on them. */
 import { randomBytes } from 'node:crypto';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import { withoutQuotes } from '@holdfast/base/text';
+import type { KubeClient } from '@holdfast/kube';
 import type { Manifest } from '../objects/manifest.ts';
 import type { AppObject } from '../observe/kinds.ts';
-import { withoutQuotes } from '../../../../base/src/quoted-text.ts';
 
 export interface AppEvent {
   /** One word in UpperCamelCase. */

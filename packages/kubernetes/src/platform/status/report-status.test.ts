@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
+import type { KubeClient } from '@holdfast/kube';
 import type { AppObject } from '../observe/kinds.ts';
 import { reportStatus, type NewCondition, type NewStatus } from './report-status.ts';
 

@@ -1,8 +1,7 @@
 /** Writes an App's status when it has changed. */
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { version } from '../../../../base/src/own-build.ts';
+import { defined, valueAt } from '@holdfast/base';
+import { version } from '@holdfast/base/processes';
+import type { KubeClient } from '@holdfast/kube';
 import { differenceOf } from '../observe/difference.ts';
 import type { AppObject, Condition } from '../observe/kinds.ts';
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makeTable } from '../../../../router/src/tables/make-table.ts';
-import { equallyWeighted } from '../../../../router/src/tables/member.ts';
+import { equallyWeighted, makeTable } from '@holdfast/router/tables';
 import { eventOf } from './event-of-step.ts';
 import { lossEvents, roleEvents } from './status-events.ts';
 import type { NewCondition } from './report-status.ts';

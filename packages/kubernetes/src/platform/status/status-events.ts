@@ -1,8 +1,7 @@
 /** Derives Events from two successive statuses, for what changes without a step of the controller. Pure. */
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import { sessionLosses, type ReportedService } from '../../../../engine/src/platform/history/session-losses.ts';
-import { describeResult, newResults } from '../../../../engine/src/platform/job-results.ts';
-import type { JobStatus } from '../../../../engine/src/platform/job-status.ts';
+import { describeResult, newResults, type JobStatus } from '@holdfast/engine/status';
+import { sessionLosses, type ReportedService } from '@holdfast/engine/watchers';
+import { jobId } from '@holdfast/spec/jobs';
 import type { AppEvent } from './events.ts';
 import type { NewCondition } from './report-status.ts';
 

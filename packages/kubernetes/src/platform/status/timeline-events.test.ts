@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HISTORY_SPAN } from '../../../../engine/src/platform/history.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
+import { HISTORY_SPAN, type Status } from '@holdfast/engine/status';
 import { timelineEvents, timelineOf, type StoredEvent, restoreEvent } from './timeline-events.ts';
 
 function stored(at: number, reason: string, note: string): StoredEvent {

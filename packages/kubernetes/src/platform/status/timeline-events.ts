@@ -1,6 +1,5 @@
 /** Stores the events of the timeline as Kubernetes Events, and reads them back. */
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
-import { HISTORY_SPAN, type RestoreEvent, type TimelineEvent } from '../../../../engine/src/platform/history.ts';
+import { HISTORY_SPAN, type RestoreEvent, type Status, type TimelineEvent } from '@holdfast/engine/status';
 import {
   crashes,
   failedMigrations,
@@ -11,8 +10,8 @@ import {
   serversDown,
   type Change,
   type LastPrimary,
-} from '../../../../engine/src/platform/history/status-changes.ts';
-import type { Status } from '../../../../engine/src/platform/status.ts';
+} from '@holdfast/engine/watchers';
+import type { KubeObject } from '@holdfast/kube';
 import type { AppEvent } from './events.ts';
 
 export type { LastPrimary };

@@ -1,9 +1,8 @@
 /** The Job of a volume agent, which serves one volume's files to the backup pod for as long as that needs them. Pure. */
 import type { SecurityContext } from 'kubernetes-types/core/v1.js';
-import type { App, Service, Volume } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { isMap } from '../../../../base/src/raw-value.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
+import { defined, isMap } from '@holdfast/base';
+import type { OwnerReference } from '@holdfast/kube';
+import type { App, Service, Volume } from '@holdfast/spec';
 import { HOLDFAST_USER, OWN_SECURITY, ownResources, type Images } from '../objects/container-settings.ts';
 import { digest, manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';

@@ -3,7 +3,7 @@
  * create pods, so it requests a volume agent from the controller. Pure.
  */
 import * as z from 'zod';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
+import { parseJson } from '@holdfast/base';
 
 /** Each request has its own key, so that several processes can patch the ConfigMap. */
 export const REQUEST_PREFIX = 'request.';

@@ -1,5 +1,5 @@
 /** Finds the changes that an application's existing claims need. A StatefulSet creates its claims once, and never updates them. Pure. */
-import type { App } from '../../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import { databaseServers } from '../objects/names.ts';
 import { databaseClaim, possibleChange, type ClaimChange } from '../observe/claim-change.ts';
 import { volumeClaims } from './volume-claims.ts';

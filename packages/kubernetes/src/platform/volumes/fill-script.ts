@@ -5,7 +5,7 @@
  * Pods may run it at the same time and die at any point, and a shared file system may have no locks. So each pod copies into a folder
  * of its own, and one rename decides whose copy is staged. Any pod then moves the staged entries into place.
  */
-import { IMPORT_FOLDER } from '../../../../backup/src/volumes/files/file-entry.ts';
+import { IMPORT_FOLDER } from '@holdfast/backup/volumes';
 
 /** Backups, restores and exports ignore names that begin like an import's. */
 const WORK = `${IMPORT_FOLDER}image`;

@@ -1,6 +1,6 @@
 /** The init containers that start a new volume with the image's files and owner, as Docker does. Pure. */
 import type { Container, Volume } from 'kubernetes-types/core/v1.js';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
 import { OWN_SECURITY, ownResources } from '../objects/container-settings.ts';
 import { escaped } from '../objects/service-environment.ts';
 import type { PodAddition, SidecarImage } from '../objects/sidecar.ts';

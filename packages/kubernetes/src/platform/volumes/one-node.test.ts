@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
+import { appFromData } from '@holdfast/spec/parse';
 import { renderedObjects } from '../objects/rendered-objects.ts';
 import { GROUP_LABEL, onOneNode } from './one-node.ts';
 

@@ -1,7 +1,7 @@
 /** Keeps the pods that share a ReadWriteOnce volume on one node, which is the only place where they can all mount it. Pure. */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
-import type { App, Volume } from '../../../../spec/src/model.ts';
-import { isMap, valueAt } from '../../../../base/src/raw-value.ts';
+import { isMap, valueAt } from '@holdfast/base';
+import type { App, Volume } from '@holdfast/spec';
 import type { DesiredObject, Manifest } from '../objects/manifest.ts';
 import { APP_LABEL, namesOf, SERVICE_LABEL } from '../objects/names.ts';
 

@@ -1,8 +1,8 @@
 /** Decides which volume agents exist, and what the backup pod is told about them. Pure. */
+import { findVolume, volumeId } from '@holdfast/backup/volumes';
+import type { OwnerReference } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { findVolume, volumeId } from '../../../../backup/src/volumes/files/volume-files.ts';
-import type { OwnerReference } from '../../../../kube/src/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { HOLDFAST_USER, type Images } from '../objects/container-settings.ts';
 import type { Manifest } from '../objects/manifest.ts';

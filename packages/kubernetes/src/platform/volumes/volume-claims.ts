@@ -1,9 +1,8 @@
 /** The claims of an application's volumes. Only `deleteData` ever ties them to the App. Pure. */
-import type { App, Volume } from '../../../../spec/src/model.ts';
-import { isUsedByMany } from '../../../../spec/src/volumes.ts';
-import { defined } from '../../../../base/src/defined.ts';
+import { defined } from '@holdfast/base';
+import { versionOf, type OwnerReference } from '@holdfast/kube';
+import { isUsedByMany, type App, type Volume } from '@holdfast/spec';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
-import { versionOf, type OwnerReference } from '../../../../kube/src/kube-object.ts';
 import { binarySize } from '../objects/container-settings.ts';
 import { manifest, type DesiredObject, type Manifest } from '../objects/manifest.ts';
 import { labelsOf, namesOf, SERVICE_LABEL } from '../objects/names.ts';

@@ -1,10 +1,8 @@
 /** Decides what a cluster cannot do for an application's volumes. The controller, `deploy` and `doctor` all ask here. Pure. */
-import type { App, Volume } from '../../../../spec/src/model.ts';
-import { isUsedByMany } from '../../../../spec/src/volumes.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { listed } from '../../../../base/src/format.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { UserError, valueAt } from '@holdfast/base';
+import { listed } from '@holdfast/base/text';
+import type { KubeObject } from '@holdfast/kube';
+import { isUsedByMany, type App, type Volume } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import type { Provisioning } from '../objects/backup-objects.ts';
 import {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
-import type { App } from '../../../../spec/src/model.ts';
-import { appFromData } from '../../../../spec/src/parse.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
+import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { labelsOf } from '../objects/names.ts';
 import type { PersistentVolumeClaim } from '../observe/kinds.ts';

@@ -1,11 +1,11 @@
 /** A simulated pod that runs the real operator, with its watches, lease and queue. It is restarted when it exits. */
+import type { KubeClient } from '@holdfast/kube';
 import { runOperator, type OperatorDependencies } from '../../../src/daemon/operator/run-operator.ts';
-import type { KubeClient } from '../../../../kube/src/kube-client.ts';
-import type { Random } from '../../../../testing/src/random.ts';
+import type { Random } from '@holdfast/testing/random';
 import { verbsOf, type Carrier } from '../simulated-client.ts';
 import { IMAGES } from '../simulated-controller.ts';
 import type { Simulation } from '../simulation.ts';
-import { SimulatedProcess, type VirtualTime } from '../../../../testing/src/virtual-time.ts';
+import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 import { NetworkLink } from './network-link.ts';
 import type { SimulatedWatches } from './simulated-watches.ts';
 

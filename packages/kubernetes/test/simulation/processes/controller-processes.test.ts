@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { inSoak } from '../../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 import { FAULTY } from './faulty-controllers.ts';
 import type { ProcessesTold, ProcessStories } from './process-thread.ts';
 

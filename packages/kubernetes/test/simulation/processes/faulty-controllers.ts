@@ -1,7 +1,6 @@
 /** Controllers that are each broken in one way. A function's change lasts as long as its thread. */
-import { LeaderTerm } from '../../../../kube/src/election/leader-election.ts';
-import { KeyedQueue } from '../../../../kube/src/watch/keyed-queue.ts';
-import { ObjectStore } from '../../../../kube/src/watch/object-store.ts';
+import { KeyedQueue } from '@holdfast/kube/controllers';
+import { LeaderTerm, ObjectStore } from '@holdfast/kube/testing';
 
 export interface Faulty {
   readonly makeFaulty: () => void;

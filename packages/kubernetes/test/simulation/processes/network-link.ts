@@ -1,8 +1,8 @@
 /** The network between one controller and the API server. */
-import { REQUEST_TIMEOUT } from '../../../../kube/src/http/exchange.ts';
-import { KubeUnreachable } from '../../../../kube/src/kube-error.ts';
-import type { Random } from '../../../../testing/src/random.ts';
-import type { SimulatedProcess, VirtualTime } from '../../../../testing/src/virtual-time.ts';
+import { KubeUnreachable } from '@holdfast/kube';
+import { REQUEST_TIMEOUT } from '@holdfast/kube/testing';
+import type { Random } from '@holdfast/testing/random';
+import type { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-time';
 
 /**
  * - `slow`: messages take seconds, and overtake each other.

@@ -5,13 +5,13 @@
  */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { CoordinationLease } from '../../../../kube/src/election/lease.ts';
+import type { CoordinationLease } from '@holdfast/kube/controllers';
 import { CONTROLLER_LEASE } from '../../../src/platform/objects/names.ts';
-import { randomFrom, type Random } from '../../../../testing/src/random.ts';
+import { randomFrom, type Random } from '@holdfast/testing/random';
 import { LOSSES, release } from '../disturbance.ts';
 import { Simulation, type Release } from '../simulation.ts';
 import { FIRST, LAST } from '../stories.ts';
-import { VirtualTime } from '../../../../testing/src/virtual-time.ts';
+import { VirtualTime } from '@holdfast/testing/virtual-time';
 import { ControllerPod } from './controller-pod.ts';
 import { NO_ANSWER, TROUBLES } from './network-link.ts';
 import { SimulatedWatches } from './simulated-watches.ts';

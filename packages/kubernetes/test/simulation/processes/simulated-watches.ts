@@ -1,9 +1,8 @@
 /** The watches of a simulated API server: ordered changes, periodic bookmarks, and refusal of compacted versions. */
-import { KubeApiError } from '../../../../kube/src/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../../kube/src/kube-object.ts';
+import { KubeApiError, RESOURCE_TYPES } from '@holdfast/kube';
 import type { Change, SimulatedApi } from '../simulated-api.ts';
 import { isSelected } from '../simulated-client.ts';
-import type { SimulatedProcess, VirtualTime } from '../../../../testing/src/virtual-time.ts';
+import type { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-time';
 import type { NetworkLink } from './network-link.ts';
 
 /** In ms. */

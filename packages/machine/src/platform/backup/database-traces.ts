@@ -1,7 +1,7 @@
 /** Finds what a state folder has of a database, any part of which may have been lost. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { serverPaths } from '../../../../mariadb-ha/src/server/server-config.ts';
+import { serverPaths } from '@holdfast/mariadb-ha/server';
 import type { StateFolder } from '../state/state-folder.ts';
 
 export function hasData({ database, databaseMembers }: StateFolder): boolean {

@@ -1,7 +1,7 @@
 /** What a state folder keeps about its backup key, besides the key's seed. */
 import { join } from 'node:path';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { readIfThere, writeFileSafely } from '../../../../base/src/files.ts';
+import { shortDigest } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import type { StateFolder } from '../state/state-folder.ts';
 import { KEY_SEED } from './backup-files.ts';
 

@@ -1,13 +1,9 @@
 /** The backup process on a machine. It outlives the controller, like the database that it follows. */
-import { observedBackup } from '../../../../backup/src/report.ts';
-import { SETTINGS_VARIABLE } from '../../../../backup/src/settings.ts';
-import { stateAfterEnd } from '../../../../base/src/backoff.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { readIfThere } from '../../../../base/src/files.ts';
-import { ownBuild } from '../../../../base/src/own-build.ts';
-import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
-import type { BackupObservation } from '../../../../engine/src/platform/observation.ts';
+import { observedBackup, SETTINGS_VARIABLE } from '@holdfast/backup/status';
+import { defined, shortDigest, stateAfterEnd } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { ownBuild, ownCompiledCode, ownProgram } from '@holdfast/base/processes';
+import type { BackupObservation } from '@holdfast/engine/platform';
 import { logFile } from '../instances/machine-instances.ts';
 import { BACKUP, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';

@@ -3,28 +3,25 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isBucket } from '../../../../backup/src/store/location.ts';
-import type { Installation } from '../../../../backup/src/installation.ts';
-import { RUN_ID } from '../../../../backup/src/options.ts';
-import type { BackupSettings } from '../../../../backup/src/settings.ts';
-import { disappeared } from '../../../../backup/src/store/folder-store.ts';
-import { LocalVolume } from '../../../../backup/src/volumes/files/local-volume.ts';
-import { findVolume, type BackedUpVolume, type Volumes } from '../../../../backup/src/volumes/files/volume-files.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import type { Environment } from '../../../../base/src/environment.ts';
-import { errorCode, OperationError, UserError } from '../../../../base/src/errors.ts';
-import { readIfThere, replaceFile, unlessMissing, writeFileSafely } from '../../../../base/src/files.ts';
-import { listed } from '../../../../base/src/format.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { bootId } from '../../../../base/src/process-identity.ts';
-import { adminUser, migratorUser, type Account } from '../../../../mariadb/src/accounts.ts';
-import { groupCertificate } from '../../../../mariadb-ha/src/agent/account-files.ts';
-import type { BackupServer } from '../../../../mariadb-ha/src/backup/backup-server.ts';
-import { LocalServer, SINGLE_SERVER } from '../../../../mariadb-ha/src/backup/local-server.ts';
-import { remoteServer } from '../../../../mariadb-ha/src/backup/remote-server.ts';
-import { connectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import { checkpointFolder } from '../../../../ledger/src/checkpoint-folder.ts';
-import { replaceAll } from '../../../../ledger/src/checkpoint-store.ts';
+import { disappeared, type Installation } from '@holdfast/backup';
+import { isBucket, RUN_ID } from '@holdfast/backup/options';
+import type { BackupSettings } from '@holdfast/backup/status';
+import { findVolume, LocalVolume, type BackedUpVolume, type Volumes } from '@holdfast/backup/volumes';
+import {
+  errorCode,
+  OperationError,
+  pollUntil,
+  shortDigest,
+  UserError,
+  type Environment,
+} from '@holdfast/base';
+import { readIfThere, replaceFile, unlessMissing, writeFileSafely } from '@holdfast/base/files';
+import { bootId } from '@holdfast/base/processes';
+import { listed } from '@holdfast/base/text';
+import { checkpointFolder, replaceAll } from '@holdfast/ledger/checkpoints';
+import { adminUser, connectionUrl, migratorUser, type Account } from '@holdfast/mariadb';
+import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { LocalServer, remoteServer, SINGLE_SERVER, type BackupServer } from '@holdfast/mariadb-ha/backup';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { isAgentRecord } from '../database/member-processes.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';

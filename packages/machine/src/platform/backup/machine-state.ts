@@ -1,11 +1,10 @@
 /** Reads what the archive keeps of a machine's installation besides its data. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { locateApp } from '../../../../spec/src/locate.ts';
-import type { UserSecrets } from '../../../../backup/src/archive/application-state.ts';
-import type { Installation } from '../../../../backup/src/installation.ts';
-import { readIfThere, unlessMissing } from '../../../../base/src/files.ts';
-import { checkpointFolder } from '../../../../ledger/src/checkpoint-folder.ts';
+import type { Installation, UserSecrets } from '@holdfast/backup';
+import { readIfThere, unlessMissing } from '@holdfast/base/files';
+import { checkpointFolder } from '@holdfast/ledger/checkpoints';
+import { locateApp } from '@holdfast/spec';
 import { readCommandEnd } from '../database/command-end.ts';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import type { StateFolder } from '../state/state-folder.ts';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readIfThere, removeFile, unlessMissing, writeJson } from '../../../../base/src/files.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../../base/src/process-identity.ts';
+import { parseJson } from '@holdfast/base';
+import { readIfThere, removeFile, unlessMissing, writeJson } from '@holdfast/base/files';
+import { identify, isAlive, type ProcessIdentity } from '@holdfast/base/processes';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles } from './backup-files.ts';
 

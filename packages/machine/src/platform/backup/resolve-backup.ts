@@ -1,18 +1,12 @@
 /** Resolves an application's backups on a machine: their location, their key and the credentials of their store. */
 import { resolve } from 'node:path';
-import { isBucket } from '../../../../backup/src/store/location.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { emptyStartRefusal } from '../../../../backup/src/messages.ts';
-import { backupSettings } from '../../../../engine/src/platform/backup-settings.ts';
-import { KEY_SEED_BYTES, type BackupSettings } from '../../../../backup/src/settings.ts';
-import {
-  CONNECTION_VARIABLES,
-  cloudVariables,
-  credentialKeys,
-} from '../../../../backup/src/store/store-variables.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { readIfThere } from '../../../../base/src/files.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
+import { cloudVariables, CONNECTION_VARIABLES, credentialKeys, isBucket } from '@holdfast/backup/options';
+import { emptyStartRefusal, KEY_SEED_BYTES, type BackupSettings } from '@holdfast/backup/status';
+import { OperationError, UserError } from '@holdfast/base';
+import { readIfThere } from '@holdfast/base/files';
+import { requireProgram } from '@holdfast/base/processes';
+import { backupSettings } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import type { MachineContext } from '../instances/environment.ts';
 import { generatedSecret, userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -45,7 +39,7 @@ export async function refuseEmptyStart(
 ): Promise<void> {
   if (backup === undefined || backup.settings.site !== undefined || hasHadData(state)) return;
   const { settings, env } = backup;
-  const finding = await (await import('../../../../backup/src/inspect-archive.ts')).inspectArchive(settings, env);
+  const finding = await (await import('@holdfast/backup')).inspectArchive(settings, env);
   const refusal = emptyStartRefusal(settings.to, finding);
   if (refusal !== undefined) throw new (finding.state === 'unknown' ? OperationError : UserError)(refusal);
 }

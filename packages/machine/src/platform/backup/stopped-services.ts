@@ -1,6 +1,6 @@
 /** A restore asks the controller to stop services through a file, which counts for as long as that restore's process lives. */
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../../base/src/process-identity.ts';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import { identify, isAlive, type ProcessIdentity } from '@holdfast/base/processes';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles } from './backup-files.ts';
 

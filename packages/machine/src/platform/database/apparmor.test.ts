@@ -4,7 +4,7 @@ import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { requireProgram } from '../../../../base/src/programs.ts';
+import { requireProgram } from '@holdfast/base/processes';
 import { appArmorRemedy } from './apparmor.ts';
 
 const folder = await realpath(await mkdtemp(join(tmpdir(), 'holdfast-apparmor-')));

@@ -1,9 +1,9 @@
 /** Notes where in the binary log `migrations.run` has last written, so that a restore can tell whether it undoes a migration. */
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { NOT_ENDED } from '../../../../backup/src/archive/application-state.ts';
-import { readIfThere, writeFileSafely } from '../../../../base/src/files.ts';
-import { sequenceOf } from '../../../../mariadb-ha/src/replication/gtid.ts';
+import { NOT_ENDED } from '@holdfast/backup';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { sequenceOf } from '@holdfast/mariadb-ha/backup';
 import type { StateFolder } from '../state/state-folder.ts';
 
 function fileOf({ root }: StateFolder): string {

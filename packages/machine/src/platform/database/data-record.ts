@@ -1,12 +1,17 @@
 /** Stores the database's data record (see data-stamp.ts) in the state folder. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { readStampFile, storedData, type DataStamp } from '../../../../mariadb-ha/src/server/data-stamp.ts';
-import { FileLeaseStore } from '../../../../mariadb-ha/src/cluster/file-lease-store.ts';
-import { NO_LEASE, type DatabaseLease } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { RecordStore } from '../../../../mariadb-ha/src/server/data-guard.ts';
-import { advanced, EXISTED, stampOfLease } from '../../../../mariadb-ha/src/server/data-record.ts';
-import { writeJson } from '../../../../base/src/files.ts';
+import { writeJson } from '@holdfast/base/files';
+import { FileLeaseStore, NO_LEASE, type DatabaseLease } from '@holdfast/mariadb-ha/cluster';
+import {
+  advanced,
+  EXISTED,
+  readStampFile,
+  stampOfLease,
+  storedData,
+  type DataStamp,
+  type RecordStore,
+} from '@holdfast/mariadb-ha/server';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE } from '../processes/process-record.ts';
 import { fileStateStore } from '../state/file-state-store.ts';

@@ -5,9 +5,9 @@
 import { existsSync, lstatSync, mkdirSync, realpathSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
-import { errorCode, UserError } from '../../../../base/src/errors.ts';
-import { writeFileSafely } from '../../../../base/src/files.ts';
-import { UPGRADE_STEP } from '../../../../engine/src/platform/version-mismatch.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { writeFileSafely } from '@holdfast/base/files';
+import { UPGRADE_STEP } from '@holdfast/engine/status';
 import { formerPlaces, type StateFolder } from '../state/state-folder.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from '../state/state-version.ts';
 

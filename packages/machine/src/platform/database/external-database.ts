@@ -1,7 +1,7 @@
 /** Resolves the URLs of an external database. */
-import { UserError } from '../../../../base/src/errors.ts';
-import type { ExternalDatabase, ValueSource } from '../../../../spec/src/model.ts';
-import { separateUrls } from '../../../../mariadb/src/connection-url.ts';
+import { UserError } from '@holdfast/base';
+import { separateUrls } from '@holdfast/mariadb';
+import type { ExternalDatabase, ValueSource } from '@holdfast/spec';
 import { resolveSource, type MachineContext } from '../instances/environment.ts';
 
 /**

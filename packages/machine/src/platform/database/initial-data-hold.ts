@@ -1,11 +1,11 @@
 /** Keeps migrations and instances from a new database until a client has imported `database.initialData`. */
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import type { App } from '../../../../spec/src/model.ts';
-import { initialDataOf } from '../../../../spec/src/initial-data.ts';
-import { writeFileSafely } from '../../../../base/src/files.ts';
-import { AWAITS_INITIAL_DATA } from '../../../../mariadb/src/migration-hold.ts';
-import type { MigrationsObservation } from '../../../../engine/src/platform/observation.ts';
+import { writeFileSafely } from '@holdfast/base/files';
+import type { MigrationsObservation } from '@holdfast/engine/platform';
+import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import type { App } from '@holdfast/spec';
+import { initialDataOf } from '@holdfast/spec/parse';
 import { hasHadData } from '../backup/database-traces.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 

@@ -1,6 +1,6 @@
 /** Describes a database whose servers work, while a proxy in front of them does not. Pure. */
-import { PROCESSES } from '../../../../engine/src/platform/components.ts';
-import type { DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
+import type { DatabaseObservation } from '@holdfast/engine/platform';
+import { PROCESSES } from '@holdfast/engine/status';
 import type { ProcessRecord } from '../processes/process-record.ts';
 
 /** A proxy's first start, and a stop that Holdfast has asked for, are no problem. */

@@ -6,38 +6,40 @@ import { existsSync } from 'node:fs';
 import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { DatabaseSettings } from '../../../../mariadb/src/settings/setting-notation.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleep, untilTick } from '../../../../base/src/sleep.ts';
-import { isDeclaredUser, type DatabaseAccounts } from '../../../../mariadb/src/accounts.ts';
-import { readAccountFiles, withCurrentPasswords } from '../../../../mariadb-ha/src/agent/account-files.ts';
-import { swapInRestore } from '../../../../mariadb-ha/src/backup/restored-data.ts';
-import { probeDatabase } from '../../../../mariadb/src/probe.ts';
-import { DataGuard, GUARD_INTERVAL_MS } from '../../../../mariadb-ha/src/server/data-guard.ts';
-import type { DesiredServer } from '../../../../mariadb-ha/src/server/prepare-server.ts';
-import type { ServerProcess } from '../../../../mariadb/src/server/server-process.ts';
-import { ServerSupervisor } from '../../../../mariadb-ha/src/server/server-supervisor.ts';
-import { ServerWatch, type ServerProbe } from '../../../../mariadb-ha/src/server/server-watch.ts';
-import { volumeOf } from '../../../../mariadb-ha/src/server/volume.ts';
+import { defined, OperationError, sleep, untilTick } from '@holdfast/base';
+import { readIfThere, writeFileSafely, writeJson } from '@holdfast/base/files';
 import {
+  databaseOf,
+  ResolvedAppOutdated,
+  type DatabaseMember,
+  type DatabaseObservation,
+} from '@holdfast/engine/platform';
+import { isDeclaredUser, probeDatabase, type DatabaseAccounts } from '@holdfast/mariadb';
+import { readAccountFiles, withCurrentPasswords } from '@holdfast/mariadb-ha/agent';
+import { FENCE, swapInRestore } from '@holdfast/mariadb-ha/backup';
+import {
+  DataGuard,
+  GUARD_INTERVAL_MS,
   memoryIn,
   rollsBackOnTimeout,
   serverPaths,
+  ServerSupervisor,
+  ServerWatch,
+  volumeOf,
   writesBinlog,
-} from '../../../../mariadb-ha/src/server/server-config.ts';
-import { volumeWarnings } from '../../../../mariadb-ha/src/storage/volume-warning.ts';
-import { compareSeries, lastUsedVersion } from '../../../../mariadb/src/server/server-version.ts';
-import { givenSettingsFile } from '../../../../mariadb/src/settings/live-settings.ts';
-import { restartSettings } from '../../../../mariadb/src/settings/restart-settings.ts';
+  type DesiredServer,
+  type ServerProbe,
+} from '@holdfast/mariadb-ha/server';
+import { eventHoldFile, mustConfirm, readEventHold, volumeWarnings } from '@holdfast/mariadb-ha/status';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { compareSeries, lastUsedVersion, type ServerProcess } from '@holdfast/mariadb/server';
 import {
+  givenSettingsFile,
   readSettings,
+  restartSettings,
   settingsDigest,
   settingsFileBeside,
-} from '../../../../mariadb/src/settings/settings-file.ts';
-import { readIfThere, writeFileSafely, writeJson } from '../../../../base/src/files.ts';
-import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../../../../engine/src/platform/observation.ts';
-import { ResolvedAppOutdated } from '../../../../engine/src/platform/platform.ts';
+} from '@holdfast/mariadb/settings';
 import { logFile } from '../instances/machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
 import { leaseIn, MachineDataRecord } from './data-record.ts';
@@ -48,10 +50,8 @@ import type { ProcessTable } from '../processes/process-table.ts';
 import { DATABASE, SQL_PROXY } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
-import { FENCE } from '../../../../mariadb-ha/src/site/fence.ts';
 import { MachineSqlProxy, type ResolvedSqlProxy } from './machine-sql-proxy.ts';
 import { withoutProxy } from './lost-proxy.ts';
-import { eventHoldFile, mustConfirm, readEventHold } from '../../../../mariadb-ha/src/events/event-hold.ts';
 
 /** The database of a resolved application. It contains passwords. */
 export type ResolvedDatabase =

@@ -5,37 +5,38 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { memberCertificate } from '../../../../mariadb-ha/src/agent/account-files.ts';
-import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
-import type { AgentState } from '../../../../mariadb-ha/src/agent/agent-state.ts';
-import { MemberClient } from '../../../../mariadb-ha/src/agent/member-client.ts';
-import { needsOperator } from '../../../../mariadb-ha/src/recovery/data-report.ts';
-import { membersUpdate } from '../../../../mariadb-ha/src/cluster/added-members.ts';
-import { outageText } from '../../../../mariadb-ha/src/cluster/outage.ts';
-import { FileLeaseStore } from '../../../../mariadb-ha/src/cluster/file-lease-store.ts';
-import {
-  awaitsChoice,
-  commitsAlone,
-  failedOverAt,
-  failedOverFrom,
-  topologyOf,
-  type DatabaseLease,
-} from '../../../../mariadb-ha/src/cluster/lease.ts';
-import type { MemberState } from '../../../../mariadb-ha/src/cluster/member.ts';
-import { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../../../../mariadb-ha/src/cluster/restart-order.ts';
-import { restingPause } from '../../../../mariadb-ha/src/server/lull.ts';
-import { ServerWatch } from '../../../../mariadb-ha/src/server/server-watch.ts';
-import { serverState, type ServerState } from '../../../../mariadb-ha/src/server/server-state.ts';
-import { serverPaths } from '../../../../mariadb-ha/src/server/server-config.ts';
+import { defined, OperationError, sleep } from '@holdfast/base';
 import {
   blockedDatabase,
   databaseOf,
   type DatabaseMember,
   type DatabaseObservation,
-} from '../../../../engine/src/platform/observation.ts';
+} from '@holdfast/engine/platform';
+import { memberCertificate, MemberClient } from '@holdfast/mariadb-ha/agent';
+import {
+  awaitsChoice,
+  commitsAlone,
+  failedOverAt,
+  failedOverFrom,
+  FileLeaseStore,
+  membersUpdate,
+  topologyOf,
+  type DatabaseLease,
+  type MemberSettings,
+  type MemberState,
+} from '@holdfast/mariadb-ha/cluster';
+import { restingPause, serverPaths, ServerWatch } from '@holdfast/mariadb-ha/server';
+import {
+  AWAITS_RESTART,
+  comparisonStatus,
+  needsOperator,
+  nextToRestart,
+  outageText,
+  serverState,
+  whyRestartWaits,
+  type AgentState,
+  type ServerState,
+} from '@holdfast/mariadb-ha/status';
 import { keepLayout } from './database-layout.ts';
 import { withoutProxy } from './lost-proxy.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
@@ -51,7 +52,6 @@ import {
 } from './member-processes.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import { leaseFolder } from '../state/state-folder.ts';
-import { comparisonStatus } from '../../../../mariadb-ha/src/verify/comparison-record.ts';
 
 /** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
 const PROBE_TIMEOUT = 1_000;

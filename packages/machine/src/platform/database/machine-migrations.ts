@@ -1,12 +1,18 @@
 /** Runs the migrator in the background of the controller process, and tracks its progress. */
-import { UserError } from '../../../../base/src/errors.ts';
-import { failureText, isPermanentFailure } from '../../../../migrator/src/migration-failure.ts';
-import { migrationStatus } from '../../../../migrator/src/migration-status.ts';
-import { describeProgress, type MigrationProgress } from '../../../../migrator/src/progress.ts';
-import { appliedContract, missingContractText, hasContract } from '../../../../migrator/src/release-phase.ts';
-import { runMigrations, type MigrationReport, type RunOptions } from '../../../../migrator/src/run/run.ts';
-import type { ShadowSettings } from '../../../../migrator/src/shadow/perform-dry-run.ts';
-import type { ContractObservation, MigrationsObservation } from '../../../../engine/src/platform/observation.ts';
+import { UserError } from '@holdfast/base';
+import type { ContractObservation, MigrationsObservation } from '@holdfast/engine/platform';
+import {
+  describeProgress,
+  failureText,
+  isPermanentFailure,
+  migrationStatus,
+  runMigrations,
+  type MigrationProgress,
+  type MigrationReport,
+  type RunOptions,
+  type ShadowSettings,
+} from '@holdfast/migrator';
+import { appliedContract, hasContract, missingContractText } from '@holdfast/migrator/files';
 import {
   MIGRATIONS,
   stopMigrationCommand,

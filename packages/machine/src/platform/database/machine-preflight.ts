@@ -1,12 +1,11 @@
 /** Checks the installed MariaDB and `database.settings` on a machine, before any server is touched. */
-import type { App } from '../../../../spec/src/model.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import { preflight } from '../../../../mariadb-ha/src/server/preflight.ts';
-import { lastUsedVersion, programVersion, seriesOf } from '../../../../mariadb/src/server/server-version.ts';
-import { volumeOf } from '../../../../mariadb-ha/src/server/volume.ts';
+import { UserError } from '@holdfast/base';
+import { requireProgram } from '@holdfast/base/processes';
+import { preflight, volumeOf } from '@holdfast/mariadb-ha/server';
+import { lastUsedVersion, programVersion, seriesOf } from '@holdfast/mariadb/server';
+import type { App } from '@holdfast/spec';
 import type { StateFolder } from '../state/state-folder.ts';
 import { memberFolder, serverIds } from './member-processes.ts';
-import { UserError } from '../../../../base/src/errors.ts';
 import { appArmorRemedy, CONFINED } from './apparmor.ts';
 
 /** Returns the series of the MariaDB that a server would be started with. */

@@ -3,12 +3,9 @@
  * version of it starts with the next `up` after a `down`, unless `GENERATION` has changed.
  */
 import { join, relative } from 'node:path';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
-import { ResolvedAppOutdated } from '../../../../engine/src/platform/platform.ts';
+import { OperationError, shortDigest, sleep } from '@holdfast/base';
+import { ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
+import { ResolvedAppOutdated } from '@holdfast/engine/platform';
 import { logFile } from '../instances/machine-instances.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import { SQL_PROXY } from '../processes/process-record.ts';

@@ -2,22 +2,25 @@
  * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
  */
 import { join } from 'node:path';
-import type { DatabaseSettings } from '../../../../mariadb/src/settings/setting-notation.ts';
-import type { ManagedDatabase } from '../../../../spec/src/model.ts';
-import type { SeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { ownBuild } from '../../../../base/src/own-build.ts';
-import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
-import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import type { DatabaseAccounts } from '../../../../mariadb/src/accounts.ts';
-import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
-import { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { addressCommands, addServerCommands } from '../../../../mariadb-ha/src/cluster/proxy-config.ts';
-import { writeProxyFiles } from '../../../../mariadb-ha/src/cluster/proxy-files.ts';
-import { restartSettings } from '../../../../mariadb/src/settings/restart-settings.ts';
-import { settingsText } from '../../../../mariadb/src/settings/settings-file.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import {
+  ownBuild,
+  ownCompiledCode,
+  ownProgram,
+  requireProgram,
+  SMALL_MALLOC,
+} from '@holdfast/base/processes';
+import type { DatabaseAccounts } from '@holdfast/mariadb';
+import {
+  addressCommands,
+  addServerCommands,
+  writeProxyFiles,
+  type MemberSettings,
+} from '@holdfast/mariadb-ha/cluster';
+import type { DatabaseSettings, SeveralServers } from '@holdfast/mariadb/options';
+import { restartSettings, settingsText } from '@holdfast/mariadb/settings';
+import type { ManagedDatabase } from '@holdfast/spec';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';

@@ -1,27 +1,20 @@
 /** Runs the application's own migration command, such as a framework's. */
 import { stripVTControlCharacters } from 'node:util';
 import type { RowDataPacket } from 'mysql2/promise';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { hasSeveralServers } from '../../../../mariadb/src/several-servers.ts';
-import { excerpt } from '../../../../base/src/excerpt.ts';
-import { duration } from '../../../../base/src/format.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { takeDonorLock } from '../../../../mariadb-ha/src/galera/donor-lock.ts';
-import { engineRefusal } from '../../../../mariadb/src/tables/table-safety.ts';
-import { requireNoHold } from '../../../../migrator/src/run/restore-hold.ts';
-import { withMigrationLocks } from '../../../../migrator/src/locks/with-migration-locks.ts';
-import type { ReportProgress } from '../../../../migrator/src/progress.ts';
-import { MAY_HANG_AFTER_MS } from '../../../../engine/src/platform/observation.ts';
+import { shortDigest, sleep, UserError } from '@holdfast/base';
+import { duration, excerpt, quoted, shellCommand } from '@holdfast/base/text';
+import { MAY_HANG_AFTER_MS } from '@holdfast/engine/platform';
+import { takeDonorLock } from '@holdfast/mariadb-ha/cluster';
+import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { engineRefusal } from '@holdfast/mariadb/tables';
+import { requireNoHold, withMigrationLocks, type ReportProgress } from '@holdfast/migrator';
+import type { App } from '@holdfast/spec';
 import type { MachineContext } from '../instances/environment.ts';
 import { lastText, sizeOf } from '../processes/log-file.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
 import { workingFolder } from '../instances/working-folder.ts';
 import { serviceEnvironment, type Endpoints } from '../instances/service-environment.ts';
-import { shellCommand } from '../../../../base/src/shell-command.ts';
-import { quoted } from '../../../../base/src/quoted-text.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { notingCommandEnd } from './command-end.ts';
 

@@ -3,34 +3,38 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { App, ExternalDatabase, ManagedDatabase } from '../../../../spec/src/model.ts';
-import { hasSqlProxy, PRIMARY_WAIT, servicesWithAccount } from '../../../../spec/src/service-access.ts';
-import { isMultiPrimary } from '../../../../spec/src/multi-primary.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { readIfThere, writeFileSafely } from '../../../../base/src/files.ts';
-import { hostAndPort } from '../../../../base/src/host-and-port.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import { publishedSettings } from '../../../../engine/src/platform/published-settings.ts';
+import { defined, UserError } from '@holdfast/base';
+import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { hostAndPort } from '@holdfast/base/network';
+import { requireProgram } from '@holdfast/base/processes';
+import { publishedSettings } from '@holdfast/engine/platform';
 import {
   adminUser,
+  connectionUrl,
   declaredUser,
+  GROUP_CERTIFICATE,
   heartbeatUser,
+  makeGroupCertificate,
   migratorUser,
+  parseConnectionUrl,
   PASSWORD_BYTES,
   replicaUser,
   serviceUser,
   type Account,
   type DatabaseAccounts,
-} from '../../../../mariadb/src/accounts.ts';
-import { BEFORE, NEXT } from '../../../../mariadb-ha/src/agent/account-files.ts';
-import type { MemberSettings } from '../../../../mariadb-ha/src/cluster/member-settings.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../../mariadb/src/group-certificate.ts';
-import { topologyOf } from '../../../../mariadb-ha/src/cluster/lease.ts';
-import { checkResize } from '../../../../mariadb-ha/src/cluster/resize-check.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import { requireGalera } from '../../../../mariadb-ha/src/galera/provider.ts';
-import { requireSameName } from '../../../../mariadb/src/same-name.ts';
+} from '@holdfast/mariadb';
+import { BEFORE, NEXT } from '@holdfast/mariadb-ha/agent';
+import { checkResize, requireGalera, topologyOf, type MemberSettings } from '@holdfast/mariadb-ha/cluster';
+import { requireSameName } from '@holdfast/mariadb/options';
+import {
+  hasSqlProxy,
+  isMultiPrimary,
+  PRIMARY_WAIT,
+  servicesWithAccount,
+  type App,
+  type ExternalDatabase,
+  type ManagedDatabase,
+} from '@holdfast/spec';
 import type { MachineContext } from '../instances/environment.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import {

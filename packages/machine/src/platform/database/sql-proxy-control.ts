@@ -1,10 +1,9 @@
 /** What the controller and the SQL proxy's process on a machine agree on. One process serves all services. */
 import { join } from 'node:path';
-import { client, type Remote } from '../../../../base/src/calls/client.ts';
-import { overHttp } from '../../../../base/src/calls/http.ts';
-import type { QueryRanking, RankingRequest } from '../../../../mariadb/src/activity/query-ranking.ts';
-import type { Role } from '../../../../sql-proxy/src/routing/news.ts';
-import type { ProxyCounts } from '../../../../sql-proxy/src/sql-proxy.ts';
+import { client, overHttp, type Remote } from '@holdfast/base/calls';
+import type { QueryRanking, RankingRequest } from '@holdfast/mariadb/activity';
+import type { ProxyCounts } from '@holdfast/sql-proxy';
+import type { Role } from '@holdfast/sql-proxy/routing';
 import type { StateFolder } from '../state/state-folder.ts';
 
 export type ProxyPorts = Readonly<Record<Role, number>>;

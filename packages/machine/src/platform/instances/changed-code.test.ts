@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { parseApp } from '../../../../spec/src/parse.ts';
+import { parseApp } from '@holdfast/spec/parse';
 import { changedCode } from './changed-code.ts';
 
 const appIn = (workingDir: string) =>

@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { relative, resolve } from 'node:path';
-import type { CodeQuestion } from '../../../../engine/src/platform/platform.ts';
+import type { CodeQuestion } from '@holdfast/engine/platform';
 import { workingFolder } from './working-folder.ts';
 
 /** What a running program, or a change of only the configuration, writes. Any other file counts as code. */

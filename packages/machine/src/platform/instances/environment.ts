@@ -1,9 +1,9 @@
 /** Resolves the values of a service's `env`, and provides the base environment of all instances. */
 import { delimiter, dirname, join } from 'node:path';
 import { readFile } from 'node:fs/promises';
-import { errorCode, UserError } from '../../../../base/src/errors.ts';
-import type { App, Service, ValueSource } from '../../../../spec/src/model.ts';
-import { isMissing } from '../../../../base/src/files.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { isMissing } from '@holdfast/base/files';
+import type { App, Service, ValueSource } from '@holdfast/spec';
 import { generatedSecret, userSecret, valueInFile } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 

@@ -2,8 +2,8 @@
  * Probes one instance's readiness and liveness: often until it is first ready, then every two seconds. A single failure
  * changes nothing; only consecutive failures do.
  */
-import type { Health } from '../../../../spec/src/model.ts';
-import { sleep, untilTick } from '../../../../base/src/sleep.ts';
+import { sleep, untilTick } from '@holdfast/base';
+import type { Health } from '@holdfast/spec';
 import { commandProbe, connectProbe, probe, type ProcessSetting } from './probe.ts';
 
 export interface HealthReport {

@@ -1,9 +1,7 @@
 /** The environment and working directory of one instance, for its process and for its `health.command`. Pure. */
-import { getsDatabaseParts, replacesUrl } from '../../../../spec/src/database-variables.ts';
-import type { Service } from '../../../../spec/src/model.ts';
-import { layoutVariables } from '../../../../spec/src/service-variables.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import { labelledUser } from '../../../../sql-proxy/src/statistics/instance-label.ts';
+import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
+import { getsDatabaseParts, layoutVariables, replacesUrl, type Service } from '@holdfast/spec';
+import { labelledUser } from '@holdfast/sql-proxy/routing';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import { volumeFolder, type StateFolder } from '../state/state-folder.ts';
 import type { ProcessSetting } from './probe.ts';

@@ -1,6 +1,5 @@
-import { defined } from '../../../../base/src/defined.ts';
-import { FAILED_AFTER } from '../../../../base/src/backoff.ts';
-import type { InstanceObservation, InstanceState } from '../../../../engine/src/platform/observation.ts';
+import { defined, FAILED_AFTER } from '@holdfast/base';
+import type { InstanceObservation, InstanceState } from '@holdfast/engine/platform';
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 

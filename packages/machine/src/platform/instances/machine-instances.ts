@@ -1,20 +1,18 @@
 /** Runs the instances of all services as processes on this machine. */
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defined } from '../../../../base/src/defined.ts';
-import type { Health, Service } from '../../../../spec/src/model.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined, OperationError } from '@holdfast/base';
+import { findMarked, listenedOn } from '@holdfast/base/processes';
+import { shellCommand } from '@holdfast/base/text';
+import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { Health, Service } from '@holdfast/spec';
 import { HealthWatch, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
-import { findMarked } from '../../../../base/src/process-identity.ts';
-import { listenedOn } from '../../../../base/src/process-sockets.ts';
 import { choosePort } from '../ports/ports.ts';
 import { releasePorts, reservePort } from '../ports/reservations.ts';
 import { sizeOf } from '../processes/log-file.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
-import { shellCommand } from '../../../../base/src/shell-command.ts';
 import { scopeOf, type StateFolder } from '../state/state-folder.ts';
 import { instanceSetting, type ActiveService } from './instance-setting.ts';
 import type { ProcessSetting } from './probe.ts';

@@ -1,17 +1,17 @@
 /** Samples the load of the autoscaled services on a machine. */
 import { availableParallelism } from 'node:os';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { RouterUnreachable } from '../../../../base/src/haproxy/runtime-socket.ts';
+import { defined } from '@holdfast/base';
+import { RouterUnreachable } from '@holdfast/base/haproxy';
+import { CpuReader } from '@holdfast/base/processes';
+import type { InstanceObservation, RouterObservation } from '@holdfast/engine/platform';
 import {
   isAutoscaled,
+  LoadSampler,
   scalesByStickySessions,
   type InstanceLoad,
   type LoadSample,
-} from '../../../../engine/src/scaling/load.ts';
-import { LoadSampler } from '../../../../engine/src/scaling/load-sampler.ts';
-import type { InstanceObservation, RouterObservation } from '../../../../engine/src/platform/observation.ts';
-import { CpuReader } from '../../../../base/src/process-usage.ts';
+} from '@holdfast/engine/watchers';
+import type { App, Service } from '@holdfast/spec';
 
 export interface LoadSources {
   /** Returns the number of sticky sessions on each instance of a service. */

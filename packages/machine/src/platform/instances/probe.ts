@@ -2,10 +2,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { excerpt } from '../../../../base/src/excerpt.ts';
-import { errorCode, messageOf } from '../../../../base/src/errors.ts';
-import type { Health } from '../../../../spec/src/model.ts';
-import { sendRequest } from '../../../../base/src/http-request.ts';
+import { errorCode, messageOf } from '@holdfast/base';
+import { sendRequest } from '@holdfast/base/network';
+import { excerpt } from '@holdfast/base/text';
+import type { Health } from '@holdfast/spec';
 
 /** The default probe timeout, in ms. */
 const PROBE_TIMEOUT = 2_000;

@@ -1,6 +1,6 @@
 /** Finds the addresses of an application's router, read proxy and ledger, for a process other than its controller. */
-import type { App } from '../../../../spec/src/model.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
+import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
+import type { App } from '@holdfast/spec';
 import { readSavedPorts } from '../ports/saved-ports.ts';
 import { storedLedgerUrls, type LedgerUrls } from '../ledger/resolve-ledger.ts';
 import {

@@ -1,26 +1,28 @@
 /** The environment of a service. Its instances, `holdfast run` and the command of `migrations.run` all get it from here. */
 import { join } from 'node:path';
+import { defined } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
+import { connectionUrl, migratorUser, parseConnectionUrl } from '@holdfast/mariadb';
+import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
   addressVariables,
   expandTemplate,
+  getsDatabaseParts,
+  hasSqlProxy,
   layoutVariables,
+  ledgerAccessOf,
+  replacesUrl,
   templatesOf,
-} from '../../../../spec/src/service-variables.ts';
+  type App,
+  type Service,
+} from '@holdfast/spec';
 import { listenerName, LOOPBACK } from '../service-proxy/listeners.ts';
 import { copyFiles, createVolumes, resolveVariableSets } from './service-inputs.ts';
-import { getsDatabaseParts, replacesUrl } from '../../../../spec/src/database-variables.ts';
-import { hasSqlProxy, ledgerAccessOf } from '../../../../spec/src/service-access.ts';
 import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { inUrl } from '../../../../base/src/host-and-port.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../../mariadb/src/connection-url.ts';
-import { sessionVariables } from '../../../../sessions/src/protocol/session-variables.ts';
 import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { sessionTokenFile } from '../routing/session-token.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import type { ProxyPorts } from '../database/sql-proxy-control.ts';
-import { migratorUser } from '../../../../mariadb/src/accounts.ts';
 
 /** The addresses of the other components. The URLs contain secrets, and the database URLs determine the account. */
 export interface Endpoints {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { listenedOn } from '../../../../base/src/process-sockets.ts';
+import { listenedOn } from '@holdfast/base/processes';
 import { whyNotReady } from './why-not-ready.ts';
 
 test('an instance that listens elsewhere or responds wrongly is reported with the probe and its address', () => {

@@ -5,10 +5,10 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { readIfThere, removeFile, writeFileSafely, writeJson, unlessMissing } from '../../../../base/src/files.ts';
-import { shellCommand } from '../../../../base/src/shell-command.ts';
-import { jobResultSchema } from '../../../../engine/src/platform/job-status.ts';
+import { OperationError } from '@holdfast/base';
+import { readIfThere, removeFile, unlessMissing, writeFileSafely, writeJson } from '@holdfast/base/files';
+import { shellCommand } from '@holdfast/base/text';
+import { jobResultSchema } from '@holdfast/engine/status';
 import type { StateFolder } from '../state/state-folder.ts';
 
 const recordSchema = z.object({

@@ -1,12 +1,11 @@
 /** Runs scheduled jobs on a machine. A run is a process of its own, so it outlives the controller. */
 import { randomBytes } from 'node:crypto';
 import pLimit from 'p-limit';
-import { jobId } from '../../../../spec/src/jobs/job-id.ts';
-import type { App, ScheduledJob, Service } from '../../../../spec/src/model.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import type { JobObservation } from '../../../../engine/src/platform/job-status.ts';
-import type { MachineJobStep } from '../../../../engine/src/platform/step.ts';
+import { defined, OperationError } from '@holdfast/base';
+import type { MachineJobStep } from '@holdfast/engine/platform';
+import type { JobObservation } from '@holdfast/engine/status';
+import type { App, ScheduledJob, Service } from '@holdfast/spec';
+import { jobId } from '@holdfast/spec/jobs';
 import { logFile } from '../instances/machine-instances.ts';
 import { withTemplates } from '../instances/service-environment.ts';
 import { workingFolder } from '../instances/working-folder.ts';

@@ -1,5 +1,5 @@
 /** Turns a run whose process is gone into a result. Pure. */
-import type { JobResult } from '../../../../engine/src/platform/job-status.ts';
+import type { JobResult } from '@holdfast/engine/status';
 import type { JobRecord, RunTrace } from './job-files.ts';
 
 /** A few results are kept, so that `job run` finds its own even if another run follows at once. */

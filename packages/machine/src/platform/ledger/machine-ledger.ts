@@ -1,17 +1,12 @@
 /** The ledger on a machine. It is a single process that outlives the controller, like the router and the database. */
 import { existsSync } from 'node:fs';
 import { globalAgent } from 'node:http';
-import { sendMessage } from '../../../../sessions/src/protocol/send-message.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { serverState, type ServerState } from '../../../../mariadb-ha/src/server/server-state.ts';
-import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
-import { restingPause } from '../../../../mariadb-ha/src/server/lull.ts';
-import { ServerWatch } from '../../../../mariadb-ha/src/server/server-watch.ts';
-import type { LedgerObservation } from '../../../../engine/src/platform/observation.ts';
-import { ownBuild } from '../../../../base/src/own-build.ts';
-import { ownCompiledCode, ownProgram } from '../../../../base/src/own-program.ts';
-import { ResolvedAppOutdated } from '../../../../engine/src/platform/platform.ts';
+import { defined, shortDigest } from '@holdfast/base';
+import { ownBuild, ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
+import { ResolvedAppOutdated, type LedgerObservation } from '@holdfast/engine/platform';
+import { restingPause, ServerWatch } from '@holdfast/mariadb-ha/server';
+import { serverState, type ServerState } from '@holdfast/mariadb-ha/status';
+import { sendMessage } from '@holdfast/sessions/protocol';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { LEDGER_HOST, ledgerFiles, type ResolvedLedger } from './resolve-ledger.ts';

@@ -1,8 +1,8 @@
 /** Resolves an application's ledger on a machine: its port, its secrets, and the URL for the services. */
 import { join } from 'node:path';
-import type { App } from '../../../../spec/src/model.ts';
-import { readIfThere } from '../../../../base/src/files.ts';
-import { eraseToken } from '../../../../ledger/src/erase-token.ts';
+import { readIfThere } from '@holdfast/base/files';
+import { eraseToken } from '@holdfast/ledger/service';
+import type { App } from '@holdfast/spec';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { LEDGER } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
-import { OperationError } from '../../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
 import { isReservedHere, releasePort, reservePort } from './reservations.ts';
 
 const FIRST = 20_000;

@@ -1,10 +1,10 @@
 /** Remembers an application's ports across restarts, so that addresses that were written down stay valid. */
 import * as z from 'zod';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import { portHolder } from '@holdfast/base/processes';
 import { choosePort, takePort, type TakePort } from './ports.ts';
-import { portHolder } from '../../../../base/src/process-sockets.ts';
 import { releasePort, reservePort } from './reservations.ts';
 import { takenPort } from './taken-port.ts';
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
 
 const kept = z.record(z.string(), z.number());
 

@@ -1,5 +1,5 @@
 /** Detects that another program is listening on one of the application's ports. */
-import { portHolder } from '../../../../base/src/process-sockets.ts';
+import { portHolder } from '@holdfast/base/processes';
 import { isFree } from './ports.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 

@@ -5,7 +5,7 @@
  */
 import { statSync } from 'node:fs';
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
-import { readRange, unlessMissing } from '../../../../base/src/files.ts';
+import { readRange, unlessMissing } from '@holdfast/base/files';
 
 /** Opens a log for appending. Only its owner can read it. */
 export async function openLog(path: string): Promise<FileHandle> {

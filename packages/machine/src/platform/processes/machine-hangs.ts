@@ -2,11 +2,16 @@
  * Watches every process that the controller has started for Holdfast itself, and kills one that hangs. The plan then starts it as after any
  * exit. The kill is no step, because a step of the same component may be waiting for that very process.
  */
-import { HANG_TIMING, untilHung, type HangTiming } from '../../../../base/src/liveness/hang-watch.ts';
-import { killedText, silenceText } from '../../../../base/src/liveness/silence-text.ts';
-import { threadsOf, threadsWithChildren } from '../../../../base/src/liveness/thread-activity.ts';
-import { PROCESSES } from '../../../../engine/src/platform/components.ts';
-import type { UnresponsiveProcess } from '../../../../engine/src/platform/status.ts';
+import {
+  HANG_TIMING,
+  killedText,
+  silenceText,
+  threadsOf,
+  threadsWithChildren,
+  untilHung,
+  type HangTiming,
+} from '@holdfast/base/liveness';
+import { PROCESSES, type UnresponsiveProcess } from '@holdfast/engine/status';
 import { processNameOf, type RecordedProcess, type ProcessProbe } from './process-probes.ts';
 import type { ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';

@@ -4,16 +4,8 @@
  */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../../../base/src/errors.ts';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import {
-  signalProcess,
-  findMarked,
-  identify,
-  isAlive,
-  type ProcessIdentity,
-} from '../../../../base/src/process-identity.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
+import { orUndefined, sleep, UserError } from '@holdfast/base';
+import { findMarked, identify, isAlive, signalProcess, type ProcessIdentity } from '@holdfast/base/processes';
 import { isDatabaseServer } from './process-record.ts';
 import { type StateFolder } from '../state/state-folder.ts';
 import { checkStateFolder } from '../state/open-state-folder.ts';

@@ -5,7 +5,7 @@
  */
 import { readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
 import type { StateFolder } from '../state/state-folder.ts';
 
 /**

@@ -1,12 +1,10 @@
 /** The request by which each of Holdfast's processes on a machine shows that it works. None depends on another process. */
 import { text } from 'node:stream/consumers';
-import { client } from '../../../../base/src/calls/client.ts';
-import { overHttp } from '../../../../base/src/calls/http.ts';
-import { sendRequest } from '../../../../base/src/http-request.ts';
-import { masterSocket, probeHaproxy } from '../../../../base/src/liveness/probes.ts';
-import { LIVE_PATH, problemsIn } from '../../../../base/src/liveness/silence-text.ts';
-import type { Controlled } from '../../../../backup/src/archiver/control.ts';
-import type { ProcessOn } from '../../../../engine/src/platform/components.ts';
+import type { Controlled } from '@holdfast/backup';
+import { client, overHttp } from '@holdfast/base/calls';
+import { LIVE_PATH, masterSocket, probeHaproxy, problemsIn } from '@holdfast/base/liveness';
+import { sendRequest } from '@holdfast/base/network';
+import type { ProcessOn } from '@holdfast/engine/status';
 import { backupFiles } from '../backup/backup-files.ts';
 import { isAgentRecord, proxySocket } from '../database/member-processes.ts';
 import { sqlProxyControl } from '../database/sql-proxy-control.ts';

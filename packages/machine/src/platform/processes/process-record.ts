@@ -6,8 +6,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { readIfThere, removeFile, writeJson } from '../../../../base/src/files.ts';
+import { OperationError } from '@holdfast/base';
+import { readIfThere, removeFile, writeJson } from '@holdfast/base/files';
 
 /** The ids of the built-in components. Further database servers are called `database-2` and so on. */
 export const DATABASE = 'database';

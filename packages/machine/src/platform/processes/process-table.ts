@@ -6,19 +6,17 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { defined } from '../../../../base/src/defined.ts';
-import { hasNonShellNames } from '../../../../base/src/shell-command.ts';
-import { failuresAfter } from '../../../../base/src/backoff.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { openLog } from './log-file.ts';
+import { defined, failuresAfter, sleep } from '@holdfast/base';
 import {
-  signalProcess,
   findMarked,
   identify,
   isAlive,
+  signalProcess,
   TAG_VARIABLE,
   type ProcessIdentity,
-} from '../../../../base/src/process-identity.ts';
+} from '@holdfast/base/processes';
+import { hasNonShellNames } from '@holdfast/base/text';
+import { openLog } from './log-file.ts';
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, describeExit } from '../instances/worker-exit.ts';
 

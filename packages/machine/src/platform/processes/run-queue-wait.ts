@@ -3,7 +3,7 @@
  * one that hangs.
  */
 import { readFileSync } from 'node:fs';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
 
 /**
  * Returns the total run-queue wait of a process and its descendants, in ms. It is 0 if the kernel does not report it.

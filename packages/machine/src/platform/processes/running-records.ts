@@ -2,8 +2,8 @@
  * Finds the recorded processes that are running, and which state folder each belongs to, since records are copied with
  * their folder. It changes nothing.
  */
-import { findMarked, isAlive } from '../../../../base/src/process-identity.ts';
-import { unlessMissing } from '../../../../base/src/files.ts';
+import { unlessMissing } from '@holdfast/base/files';
+import { findMarked, isAlive } from '@holdfast/base/processes';
 import { readRecords, type ProcessRecord } from './process-record.ts';
 import { isCopy } from '../state/state-identity.ts';
 import type { StateFolder } from '../state/state-folder.ts';

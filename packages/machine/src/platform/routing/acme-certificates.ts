@@ -5,24 +5,25 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Acme } from '../../../../router/src/options.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import { messageOf, OperationError } from '../../../../base/src/errors.ts';
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
-import { printable } from '../../../../base/src/format.ts';
-import { makeGroupCertificate } from '../../../../mariadb/src/group-certificate.ts';
-import { makeAccountKey } from '../../../../router/src/router/acme/account-key.ts';
-import { orderCertificate, RateLimited } from '../../../../router/src/router/acme/order-certificate.ts';
+import { defined, messageOf, OperationError } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import { printable } from '@holdfast/base/text';
+import type { RouterObservation } from '@holdfast/engine/platform';
+import { makeGroupCertificate } from '@holdfast/mariadb';
 import {
   isOrderDue,
+  makeAccountKey,
   needsCertificate,
+  orderCertificate,
   orderProblem,
+  RateLimited,
+  readCertificate,
+  suggestedRenewal,
   type AcmeHost,
+  type Certificate,
   type Issuance,
-} from '../../../../router/src/router/acme/renewal.ts';
-import { suggestedRenewal } from '../../../../router/src/router/acme/renewal-information.ts';
-import { readCertificate, type Certificate } from '../../../../router/src/router/certificate.ts';
-import type { RouterObservation } from '../../../../engine/src/platform/observation.ts';
+} from '@holdfast/router/certificates';
+import type { Acme } from '@holdfast/router/options';
 import { generatedValue } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 

@@ -2,19 +2,17 @@
  * The router's TLS certificates on a machine: those in the user's secrets, which are read from their files whenever they
  * are needed, followed by those from ACME.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import { onlyUserError, UserError } from '../../../../base/src/errors.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
-import { thumbprintOf } from '../../../../router/src/router/acme/account-key.ts';
+import { defined, onlyUserError, UserError } from '@holdfast/base';
+import type { RouterObservation } from '@holdfast/engine/platform';
 import {
   CERTIFICATE_KEY,
   expiryWarning,
   PRIVATE_KEY,
   readCertificate,
+  thumbprintOf,
   type Certificate,
-} from '../../../../router/src/router/certificate.ts';
-import type { RouterObservation } from '../../../../engine/src/platform/observation.ts';
+} from '@holdfast/router/certificates';
+import { tlsSecrets, type App } from '@holdfast/spec';
 import { userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { acmeAccountKey, AcmeCertificates } from './acme-certificates.ts';

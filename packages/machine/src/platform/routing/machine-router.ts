@@ -1,27 +1,29 @@
 /** The HAProxy process on a machine. It runs in `.holdfast/routing`, next to its configuration and maps. */
 import { basename, join } from 'node:path';
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { sleep } from '../../../../base/src/sleep.ts';
-import { haproxyArguments } from '../../../../router/src/router/config/haproxy-config.ts';
-import { HaproxyRouter, type ObservedRouter } from '../../../../router/src/router/runtime/haproxy-router.ts';
-import { TrafficGuard } from '../../../../router/src/router/runtime/traffic-guard.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { RouterChanges, type RouterStructure } from '../../../../router/src/router/router-changes.ts';
-import { RouterFiles } from '../../../../router/src/router/router-files.ts';
-import { isBalanced, type RouterSpec } from '../../../../router/src/router/config/router-spec.ts';
-import { RouterUnreachable, RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { stateAfterEnd } from '../../../../base/src/backoff.ts';
-import type {
-  BackendObservation,
-  InstanceObservation,
-  OpenToUsers,
-  RoutedServer,
-  RouterObservation,
-} from '../../../../engine/src/platform/observation.ts';
-import { ResolvedAppOutdated, type VersionProbes } from '../../../../engine/src/platform/platform.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import { masterSocketArguments } from '../../../../base/src/liveness/probes.ts';
+import { defined, OperationError, sleep, stateAfterEnd } from '@holdfast/base';
+import { RouterUnreachable, RuntimeSocket } from '@holdfast/base/haproxy';
+import { masterSocketArguments } from '@holdfast/base/liveness';
+import { requireProgram } from '@holdfast/base/processes';
+import {
+  ResolvedAppOutdated,
+  type BackendObservation,
+  type InstanceObservation,
+  type OpenToUsers,
+  type RoutedServer,
+  type RouterObservation,
+  type VersionProbes,
+} from '@holdfast/engine/platform';
+import { sendOnce } from '@holdfast/engine/status';
+import { haproxyArguments, isBalanced, type RouterSpec } from '@holdfast/router/config';
+import { RouterChanges, type RouterStructure } from '@holdfast/router/plan';
+import {
+  HaproxyRouter,
+  MaintenanceDrain,
+  RouterFiles,
+  TrafficGuard,
+  type ObservedRouter,
+} from '@holdfast/router/runtime';
+import type { OwnerTable } from '@holdfast/router/tables';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
@@ -34,9 +36,7 @@ import { releasePorts } from '../ports/reservations.ts';
 import { fixedPortsOwner } from '../ports/saved-ports.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import type { TableFiles } from './table-files.ts';
-import { sendOnce } from '../../../../engine/src/platform/smoke-request.ts';
 import { internalRouterUrl } from '../instances/service-environment.ts';
-import { MaintenanceDrain } from '../../../../router/src/router/runtime/maintenance-drain.ts';
 
 /** For this many ms after its start, HAProxy not responding is not reported as a problem. */
 const LISTENS_WITHIN = 2_000;

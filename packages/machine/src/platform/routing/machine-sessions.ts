@@ -2,18 +2,20 @@
  * Session handoff on a machine. It polls the instances, sends them owner tables, and moves slots. If two tables are
  * created concurrently, the epoch in the stored files decides which one wins.
  */
-import { defined } from '../../../../base/src/defined.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { isReplicated, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { unownedTable } from '../../../../router/src/handoff/after-handoff.ts';
-import type { HandoffStep } from '../../../../router/src/handoff/next-change.ts';
-import { SessionWatch, type PollResult, type PollTarget } from '../../../../router/src/handoff/session-watch.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import { HandoffCoordinator, type StoreTable } from '../../../../engine/src/platform/handoff/coordinator.ts';
-import { drainingMembers } from '../../../../engine/src/platform/handoff/draining-members.ts';
-import type { HandoffActivity, InstanceObservation } from '../../../../engine/src/platform/observation.ts';
+import { defined, OperationError } from '@holdfast/base';
+import type { HandoffActivity, InstanceObservation } from '@holdfast/engine/platform';
+import { drainingMembers, HandoffCoordinator, type StoreTable } from '@holdfast/engine/watchers';
+import {
+  isReplicated,
+  SessionWatch,
+  unownedTable,
+  type HandoffStep,
+  type PollResult,
+  type PollTarget,
+  type ReplicatedTable,
+} from '@holdfast/router/handoff';
+import { findRequest, isFound, type Member } from '@holdfast/sessions/protocol';
 import { runQueueWaitMs } from '../processes/run-queue-wait.ts';
-import { findRequest, isFound } from '../../../../sessions/src/protocol/find-session.ts';
 import { sessionToken } from './session-token.ts';
 import type { MachineRouter } from './machine-router.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';

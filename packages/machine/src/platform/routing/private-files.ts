@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import * as z from 'zod';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { readIfThere, removeFile, replaceFile, unlessMissing, writeJson } from '../../../../base/src/files.ts';
-import { RouterUnreachable, RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { PRIVATE_PATHS_FILE, privatePatterns } from '../../../../router/src/router/config/private-paths.ts';
+import { shortDigest } from '@holdfast/base';
+import { readIfThere, removeFile, replaceFile, unlessMissing, writeJson } from '@holdfast/base/files';
+import { RouterUnreachable, RuntimeSocket } from '@holdfast/base/haproxy';
+import { PRIVATE_PATHS_FILE, privatePatterns } from '@holdfast/router/config';
 import { routerSocket, type StateFolder } from '../state/state-folder.ts';
 
 /** A file is noted before it is created, so a note stays for this many ms whether or not the file exists. */

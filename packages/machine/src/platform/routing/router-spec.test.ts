@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseApp } from '../../../../spec/src/parse.ts';
-import type { InstanceObservation, InstanceState } from '../../../../engine/src/platform/observation.ts';
-import { sampleInstance } from '../../../../engine/test/sample-observations.ts';
+import type { InstanceObservation, InstanceState } from '@holdfast/engine/platform';
+import { parseApp } from '@holdfast/spec/parse';
+import { sampleInstance } from '@holdfast/engine/testing/sample-observations';
 import { routerSpec, routerUrl } from './router-spec.ts';
 
 const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];

@@ -1,15 +1,16 @@
 /** Builds the router's configuration from a resolved application and its instances. Pure. */
 import { isIP } from 'node:net';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App } from '../../../../spec/src/model.ts';
-import { tlsSecrets } from '../../../../spec/src/tls-secrets.ts';
-import { backendsOf } from '../../../../engine/src/platform/app-backends.ts';
-import { isProxied, proxyHeaders } from '../../../../spec/src/router-proxies.ts';
-import type { RouterSpec, ServerSpec } from '../../../../router/src/router/config/router-spec.ts';
-import type { InstanceObservation } from '../../../../engine/src/platform/observation.ts';
-import { inUrl } from '../../../../base/src/host-and-port.ts';
+import { defined } from '@holdfast/base';
+import { inUrl } from '@holdfast/base/network';
+import {
+  backendsOf,
+  maintenanceRouting,
+  versionSplits,
+  type InstanceObservation,
+} from '@holdfast/engine/platform';
+import type { RouterSpec, ServerSpec } from '@holdfast/router/config';
+import { isProxied, proxyHeaders, tlsSecrets, type App } from '@holdfast/spec';
 import type { MachineResolvedApp } from '../resolve-app.ts';
-import { maintenanceRouting, versionSplits } from '../../../../engine/src/release/serving.ts';
 
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<

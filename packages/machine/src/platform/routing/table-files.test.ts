@@ -3,11 +3,9 @@ import { appendFile, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tableAfterHandoff } from '../../../../router/src/handoff/after-handoff.ts';
-import { toWireTable, type ReplicatedTable } from '../../../../router/src/handoff/replicated-table.ts';
-import { draftOf, tableFromDraft } from '../../../../router/src/handoff/table-draft.ts';
-import type { Member } from '../../../../sessions/src/protocol/handoff-table.ts';
-import { TableEncodings } from '../../../../sessions/src/protocol/table-encodings.ts';
+import { tableAfterHandoff, toWireTable, type ReplicatedTable } from '@holdfast/router/handoff';
+import { draftOf, tableFromDraft } from '@holdfast/router/testing';
+import { TableEncodings, type Member } from '@holdfast/sessions/protocol';
 import { TableFiles } from './table-files.ts';
 
 const [A, B] = ['a', 'b'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));

@@ -6,11 +6,10 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { decodeStored, encodeStored } from '../../../../router/src/handoff/stored-table.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import { parseHistory, withChange, type TableChange } from '../../../../router/src/table-history.ts';
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
+import { OperationError } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import { decodeStored, encodeStored } from '@holdfast/router/handoff';
+import { parseHistory, withChange, type OwnerTable, type TableChange } from '@holdfast/router/tables';
 import { TableJournal } from './table-journal.ts';
 
 /** The history is computed after this delay, by which time the table has been sent to everything that waits for it. */

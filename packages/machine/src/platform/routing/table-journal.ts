@@ -4,17 +4,11 @@
  * or leave a partial one, which is ignored. An existing journal is only read, and the first new table starts a new one.
  */
 import { appendFile } from 'node:fs/promises';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import {
-  fromWireTable,
-  isReplicated,
-  toWireTable,
-  type ReplicatedTable,
-} from '../../../../router/src/handoff/replicated-table.ts';
-import type { OwnerTable } from '../../../../router/src/owner-table.ts';
-import type { TableChange } from '../../../../router/src/table-history.ts';
-import { applyChanges } from '../../../../sessions/src/protocol/table-changes.ts';
-import { readIfThere, removeFile } from '../../../../base/src/files.ts';
+import { parseJson } from '@holdfast/base';
+import { readIfThere, removeFile } from '@holdfast/base/files';
+import { fromWireTable, isReplicated, toWireTable, type ReplicatedTable } from '@holdfast/router/handoff';
+import type { OwnerTable, TableChange } from '@holdfast/router/tables';
+import { applyChanges } from '@holdfast/sessions/protocol';
 
 /** Replaying this many deltas takes less than a second, and an occasional full write is cheap. */
 const MOST_TABLES = 256;

@@ -2,9 +2,8 @@
  * The listeners of the service proxy, an HAProxy that gives services stable TCP addresses on a machine, as Kubernetes Services do on
  * a cluster. Pure.
  */
-import type { App } from '../../../../spec/src/model.ts';
-import { addressedServices, portsOf } from '../../../../spec/src/service-variables.ts';
-import { address, quoted, token } from '../../../../base/src/haproxy/syntax.ts';
+import { address, quoted, token } from '@holdfast/base/haproxy';
+import { addressedServices, portsOf, type App } from '@holdfast/spec';
 
 export const LOOPBACK = '127.0.0.1';
 

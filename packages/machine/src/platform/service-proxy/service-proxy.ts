@@ -4,17 +4,13 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { App } from '../../../../spec/src/model.ts';
-import { restartsIn } from '../../../../base/src/backoff.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { OperationError, UserError } from '../../../../base/src/errors.ts';
-import { replaceFile } from '../../../../base/src/files.ts';
-import { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { EXCLUSIVE_PORTS_LINE, UNUSED_HTTP_CLIENT_LINE } from '../../../../base/src/haproxy/syntax.ts';
-import { pollUntil } from '../../../../base/src/poll.ts';
-import { requireProgram } from '../../../../base/src/programs.ts';
-import { masterSocketArguments } from '../../../../base/src/liveness/probes.ts';
-import type { InstanceObservation, ServiceProxyObservation } from '../../../../engine/src/platform/observation.ts';
+import { OperationError, pollUntil, restartsIn, shortDigest, UserError } from '@holdfast/base';
+import { replaceFile } from '@holdfast/base/files';
+import { EXCLUSIVE_PORTS_LINE, RuntimeSocket, UNUSED_HTTP_CLIENT_LINE } from '@holdfast/base/haproxy';
+import { masterSocketArguments } from '@holdfast/base/liveness';
+import { requireProgram } from '@holdfast/base/processes';
+import type { InstanceObservation, ServiceProxyObservation } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
 import { logFile } from '../instances/machine-instances.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { takenPort } from '../ports/taken-port.ts';

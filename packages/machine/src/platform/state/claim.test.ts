@@ -6,11 +6,11 @@ import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
+import { identify, isAlive, TAG_VARIABLE } from '@holdfast/base/processes';
 import { claimStateFolder } from './claim.ts';
 import { openLog } from '../processes/log-file.ts';
 import { terminateOrphans, findOrphans } from '../processes/orphans.ts';
-import { identify, isAlive, TAG_VARIABLE } from '../../../../base/src/process-identity.ts';
 import { writeRecord } from '../processes/process-record.ts';
 import { generatedSecret } from './secret-store.ts';
 import { stateFolder, type StateFolder } from './state-folder.ts';

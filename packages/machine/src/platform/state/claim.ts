@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EXISTED } from '../../../../mariadb-ha/src/server/data-record.ts';
-import { checkpointFolder } from '../../../../ledger/src/checkpoint-folder.ts';
-import { isMissing, writeJson } from '../../../../base/src/files.ts';
+import { isMissing, writeJson } from '@holdfast/base/files';
+import { checkpointFolder } from '@holdfast/ledger/checkpoints';
+import { EXISTED } from '@holdfast/mariadb-ha/server';
 import { runningRecords } from '../processes/running-records.ts';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { removeRecord } from '../processes/process-record.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { App } from '../../../../spec/src/model.ts';
+import type { App } from '@holdfast/spec';
 import { fileStateStore } from './file-state-store.ts';
 import type { StateFolder } from './state-folder.ts';
 

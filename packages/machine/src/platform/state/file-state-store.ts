@@ -1,10 +1,9 @@
 /** Persists the controller's state in a file in the state folder. */
-import { OperationError } from '../../../../base/src/errors.ts';
-import type { ControllerState, ControllerStateStore } from '../../../../engine/src/platform/platform.ts';
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
+import { defined, OperationError } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
+import type { ControllerState, ControllerStateStore } from '@holdfast/engine/platform';
+import type { App, Service } from '@holdfast/spec';
 import type { StateFolder } from './state-folder.ts';
-import { defined } from '../../../../base/src/defined.ts';
-import type { App, Service } from '../../../../spec/src/model.ts';
 
 /**
  * The version of the stored application model. Increase it when the model changes incompatibly. An active application

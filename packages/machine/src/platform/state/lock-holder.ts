@@ -3,8 +3,8 @@
  * proc(5).
  */
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
-import { identify, type ProcessIdentity } from '../../../../base/src/process-identity.ts';
+import { orUndefined } from '@holdfast/base';
+import { identify, type ProcessIdentity } from '@holdfast/base/processes';
 
 /** A process with the command line and environment that it was started with. */
 export interface StartedProcess extends ProcessIdentity {

@@ -1,6 +1,6 @@
 /** The lock that allows one controller for each application. The kernel releases it when its process exits. */
 import { readlinkSync } from 'node:fs';
-import { lockFile } from '../../../../base/src/file-lock.ts';
+import { lockFile } from '@holdfast/base/files';
 
 export interface ControllerLock {
   /** Returns the current path of the locked file, which follows moves of its folder, or undefined if it was deleted. */

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { ownUser, type StateFolder } from './state-folder.ts';
 import { refuseLinkedCopy } from './state-identity.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from './state-version.ts';

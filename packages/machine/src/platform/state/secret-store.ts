@@ -5,9 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorCode, UserError } from '../../../../base/src/errors.ts';
-import { fileText } from '../../../../base/src/file-text.ts';
-import { isMissing, readIfThere } from '../../../../base/src/files.ts';
+import { errorCode, UserError } from '@holdfast/base';
+import { fileText, isMissing, readIfThere } from '@holdfast/base/files';
 import type { StateFolder } from './state-folder.ts';
 
 /**

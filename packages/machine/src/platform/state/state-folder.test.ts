@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { stateFolder } from './state-folder.ts';
 import { openStateFolder } from './open-state-folder.ts';
 

@@ -4,7 +4,7 @@
  */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { shortDigest } from '../../../../base/src/digest.ts';
+import { shortDigest } from '@holdfast/base';
 import { stateVersion } from './state-version.ts';
 
 /** The longest Unix socket path that every program accepts. `sun_path` holds 108 bytes including the terminator. */

@@ -4,10 +4,9 @@
  */
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { UserError } from '../../../../base/src/errors.ts';
-import { readIfThere, writeJson, unlessMissing } from '../../../../base/src/files.ts';
-import { parseJson } from '../../../../base/src/or-undefined.ts';
-import { bootId } from '../../../../base/src/process-identity.ts';
+import { parseJson, UserError } from '@holdfast/base';
+import { readIfThere, unlessMissing, writeJson } from '@holdfast/base/files';
+import { bootId } from '@holdfast/base/processes';
 import type { StateFolder } from './state-folder.ts';
 
 export interface StateIdentity {

@@ -1,7 +1,7 @@
 /** The format version of a state folder. Version 1 kept the lease and all members inside the first member's folder. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isMissing, writeJson } from '../../../../base/src/files.ts';
+import { isMissing, writeJson } from '@holdfast/base/files';
 
 export const STATE_VERSION = 2;
 

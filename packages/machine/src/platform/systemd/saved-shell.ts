@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import * as z from 'zod';
-import { UserError } from '../../../../base/src/errors.ts';
-import { readIfThere, writeJson } from '../../../../base/src/files.ts';
+import { UserError } from '@holdfast/base';
+import { readIfThere, writeJson } from '@holdfast/base/files';
 import type { StateFolder } from '../state/state-folder.ts';
 import { UNIT_VARIABLE } from './unit-file.ts';
 

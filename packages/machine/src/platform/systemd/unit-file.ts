@@ -1,8 +1,8 @@
 /** Renders the systemd unit that runs an application's controller. See systemd.service(5) and systemd.syntax(7). Pure. */
 import { dirname } from 'node:path';
-import { UserError } from '../../../../base/src/errors.ts';
-import { printable } from '../../../../base/src/format.ts';
-import { SMALL_MALLOC } from '../../../../base/src/small-heap.ts';
+import { UserError } from '@holdfast/base';
+import { SMALL_MALLOC } from '@holdfast/base/processes';
+import { printable } from '@holdfast/base/text';
 
 /** Set in a controller that a unit of `install-service` has started. Its value is the unit's name. */
 export const UNIT_VARIABLE = 'HOLDFAST_UNIT';

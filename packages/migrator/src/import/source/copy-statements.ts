@@ -1,5 +1,5 @@
 /** Builds the SQL that reads a running database, and the SQL that recreates it. Pure. */
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
 import {
   comparedTable,
   isNumber,
@@ -7,7 +7,7 @@ import {
   type Column,
   type ComparedTable,
   type ListedTable,
-} from '../../../../mariadb/src/compare/compared-table.ts';
+} from '@holdfast/mariadb/compare';
 import type { StoredObject } from '../stored-objects.ts';
 
 export interface CopiedTable extends ComparedTable {

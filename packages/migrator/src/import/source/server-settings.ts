@@ -1,6 +1,6 @@
 /** Compares the settings of two servers that change what an application's statements do. */
-import { printable } from '../../../../base/src/format.ts';
-import type { Queryable } from '../../../../mariadb/src/compare/read-objects.ts';
+import { printable } from '@holdfast/base/text';
+import type { Queryable } from '@holdfast/mariadb/compare';
 
 export interface ServerSettings {
   /** As the server names it, such as `+09:30`, `Europe/Berlin` or the system's `CET`. */

@@ -4,13 +4,18 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { messageOf, OperationError, UserError } from '../../../../base/src/errors.ts';
-import { listed, printable } from '../../../../base/src/format.ts';
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
-import { checksumOf, isSameChecksum } from '../../../../mariadb/src/compare/checksums.ts';
-import type { ListedTable } from '../../../../mariadb/src/compare/compared-table.ts';
-import { columnOf, listTables, readColumns, type Queryable } from '../../../../mariadb/src/compare/read-objects.ts';
-import { streamRows } from '../../../../mariadb/src/stream-rows.ts';
+import { messageOf, OperationError, UserError } from '@holdfast/base';
+import { listed, printable } from '@holdfast/base/text';
+import { quotedName, streamRows } from '@holdfast/mariadb';
+import {
+  checksumOf,
+  columnOf,
+  isSameChecksum,
+  listTables,
+  readColumns,
+  type ListedTable,
+  type Queryable,
+} from '@holdfast/mariadb/compare';
 import { connect, type DatabaseTarget } from '../../connection/connect.ts';
 import { ByteSession, OWN_SETTINGS } from '../byte-session.ts';
 import { toBytes } from '../byte-string.ts';

@@ -1,6 +1,6 @@
 /** Reads from a statement's text how it alters a table, for the cases in which the server cannot be asked. Pure. */
 
-import { leadingTokens } from '../../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { leadingWords } from '../../sql/allowed-statement.ts';
 import { bareStatement } from '../../sql/altered-table.ts';
 import { alterParts } from './alter-parts.ts';

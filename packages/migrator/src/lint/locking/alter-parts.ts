@@ -1,6 +1,6 @@
 /** Splits an ALTER TABLE into its individual changes, so that each can be examined alone. Pure. */
 
-import { leadingTokens } from '../../../../mariadb/src/sql/tokens.ts';
+import { leadingTokens } from '@holdfast/mariadb/sql';
 import { bareStatement } from '../../sql/altered-table.ts';
 
 export interface AlterParts {

@@ -4,8 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
-import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
+import { quotedName, refusalNumber } from '@holdfast/mariadb';
 import { alteredTable, bareStatement } from '../../sql/altered-table.ts';
 import { alterParts, type AlterParts } from './alter-parts.ts';
 import type { CostlyParts } from './lock-advice.ts';

@@ -5,8 +5,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
-import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
+import { quotedName, refusalNumber } from '@holdfast/mariadb';
 import { alteredTable, altersTable, optimisesTable } from '../../sql/altered-table.ts';
 import { reasonOf } from '../../connection/connect.ts';
 import {

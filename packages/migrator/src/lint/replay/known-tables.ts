@@ -1,10 +1,8 @@
 /** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
-import { isAccepted } from '../../../../mariadb/src/server-error.ts';
-import { journalTable } from '../../../../mariadb/src/migration-hold.ts';
-import { leaseTable } from '../../../../mariadb/src/own-tables.ts';
+import { isAccepted, quotedName } from '@holdfast/mariadb';
+import { journalTable, leaseTable } from '@holdfast/mariadb/tables';
 import type { KnownTable, TableRows } from './effect.ts';
 
 /** Rows of larger tables are not compared. Writes to them show only in the affected-row count. */

@@ -4,7 +4,7 @@
  * conflicting rows are deleted first.
  */
 
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
+import { quotedName } from '@holdfast/mariadb';
 import { rowIsReferred, type ErrorSignature } from './error-signature.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 import type { RecordedStatement } from '../recording.ts';

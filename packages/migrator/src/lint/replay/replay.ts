@@ -4,7 +4,7 @@
  */
 
 import type { Connection, FieldPacket, RowDataPacket } from 'mysql2/promise';
-import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
+import { refusalNumber } from '@holdfast/mariadb';
 import { reasonOf } from '../../connection/connect.ts';
 import { effectOf, type KnownTable, type TextRow, type TableRows } from './effect.ts';
 import { executeText } from './execute-text.ts';

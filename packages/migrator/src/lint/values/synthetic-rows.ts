@@ -5,10 +5,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '../../../../mariadb/src/accounts.ts';
-import { refusalNumber } from '../../../../mariadb/src/server-error.ts';
-import { journalTable } from '../../../../mariadb/src/migration-hold.ts';
-import { leaseTable } from '../../../../mariadb/src/own-tables.ts';
+import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { journalTable, leaseTable } from '@holdfast/mariadb/tables';
 import { membersOf } from '../../record/schema-words.ts';
 
 export interface FillColumn {

@@ -3,10 +3,8 @@
  * the account by itself, so nothing has to be published for an order.
  */
 import type { Client, Order } from 'acme-client';
+import { OperationError, sleepOrThrow, valueAt } from '@holdfast/base';
 import type { Acme } from '../../options.ts';
-import { OperationError } from '../../../../base/src/errors.ts';
-import { valueAt } from '../../../../base/src/raw-value.ts';
-import { sleepOrThrow } from '../../../../base/src/sleep.ts';
 
 export interface CertificateOrder extends Pick<Acme, 'directory' | 'email'> {
   readonly host: string;

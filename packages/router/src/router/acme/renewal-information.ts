@@ -1,6 +1,6 @@
 /** Asks a certificate authority when to renew (RFC 9773). It moves that time forward before it revokes a certificate. */
 import { X509Certificate } from 'node:crypto';
-import { valueAt } from '../../../../base/src/raw-value.ts';
+import { valueAt } from '@holdfast/base';
 
 /** In DER: the extension's OID, then OCTET STRING, SEQUENCE and [0], each with its length, and the key's id. */
 const AUTHORITY_KEY_OID = Buffer.from('0603551d23', 'hex');

@@ -1,6 +1,6 @@
 /** Decides when a host's certificate is ordered, and what the status says about it. Times are in ms. Pure. */
-import { restartDelay, type Backoff } from '../../../../base/src/backoff.ts';
-import { timeText } from '../../../../base/src/format.ts';
+import { restartDelay, type Backoff } from '@holdfast/base';
+import { timeText } from '@holdfast/base/text';
 import type { Certificate } from '../certificate.ts';
 
 export interface AcmeHost {

@@ -6,12 +6,10 @@
  * does not send them back. A browser moves when it loads a page, and its assets come from the version of that page.
  * A client that keeps no cookies is a new user with each request.
  */
-import { token } from '../../../../base/src/haproxy/syntax.ts';
-import { CLIENT_GROUPS, SLOTS, slotsOfShare } from '../../../../sessions/src/protocol/slot.ts';
-import { keyLines } from '../../../../sessions/src/protocol/user-key.ts';
+import { token } from '@holdfast/base/haproxy';
+import { CLIENT_GROUPS, keyLines, PREVIEW_MARK, SLOTS, slotsOfShare } from '@holdfast/sessions/protocol';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
-import { PREVIEW_MARK } from '../../../../sessions/src/protocol/preview.ts';
 
 export const PREVIEW_HEADER = 'Holdfast-Preview';
 

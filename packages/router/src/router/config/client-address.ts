@@ -3,8 +3,8 @@
  * to set it, because proxies pass on whatever else a client sends. X-Forwarded-For then has one address, and
  * X-Forwarded-Proto one protocol.
  */
-import { UserError } from '../../../../base/src/errors.ts';
-import { token } from '../../../../base/src/haproxy/syntax.ts';
+import { UserError } from '@holdfast/base';
+import { token } from '@holdfast/base/haproxy';
 import type { RouterSpec } from './router-spec.ts';
 
 type Trust = Pick<RouterSpec, 'trustedProxies' | 'trustedHeaders' | 'ingressPort'>;

@@ -5,8 +5,7 @@
  * HAProxy has no action that deletes a stick-table entry, and it does not replicate deletions to peers. So the entry
  * stays and is flagged as ended. The flag replicates like the entry itself, and the user's next session clears it.
  */
-import type { UserKey } from '../../../../sessions/src/protocol/options.ts';
-import { plain } from '../../../../sessions/src/protocol/assigned-cookie.ts';
+import { plain, type UserKey } from '@holdfast/sessions/protocol';
 
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */
 export const STICK_KEY_VARIABLE = 'txn.pin';

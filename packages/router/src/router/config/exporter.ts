@@ -1,6 +1,6 @@
 /** HAProxy's own Prometheus exporter. It listens only on a Unix socket, so no request from outside can reach it. Pure. */
 import { dirname, join } from 'node:path';
-import { quoted } from '../../../../base/src/haproxy/syntax.ts';
+import { quoted } from '@holdfast/base/haproxy';
 
 export const EXPORTER_FRONTEND = 'holdfast_metrics';
 

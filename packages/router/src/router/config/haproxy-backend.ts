@@ -9,6 +9,8 @@
  * With handoff there are no sticky sessions. The map decides, and if its owner is unreachable any instance will do,
  * because each one knows the owner or waits until it does.
  */
+import { address, quoted, token } from '@holdfast/base/haproxy';
+import { keyLines, keyNeeded, keysSetBy, reserveLines } from '@holdfast/sessions/protocol';
 import {
   STARTS_SESSION,
   deletesCookie,
@@ -18,7 +20,6 @@ import {
   STICK_KEY_VARIABLE,
   STORES_ENDED_FLAG,
 } from './ended-sessions.ts';
-import { address, quoted, token } from '../../../../base/src/haproxy/syntax.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import {
   isSticky,
@@ -29,8 +30,6 @@ import {
   isBalanced,
 } from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
-import { reserveLines } from '../../../../sessions/src/protocol/assigned-cookie.ts';
-import { keyLines, keyNeeded, keysSetBy } from '../../../../sessions/src/protocol/user-key.ts';
 import { rewriteLines } from './route-lines.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../../base/src/errors.ts';
+import { UserError } from '@holdfast/base';
 import { haproxyArguments, haproxyConfig } from './haproxy-config.ts';
 import { freedList } from './router-maps.ts';
 import type { BackendSpec, RouterSpec } from './router-spec.ts';

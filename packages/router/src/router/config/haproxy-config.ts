@@ -12,8 +12,8 @@ import {
   quoted,
   token,
   UNUSED_HTTP_CLIENT_LINE,
-} from '../../../../base/src/haproxy/syntax.ts';
-import { DECODING_SCRIPT_LINE } from '../../../../sessions/src/protocol/percent-decoding.ts';
+} from '@holdfast/base/haproxy';
+import { DECODING_SCRIPT_LINE } from '@holdfast/sessions/protocol';
 import { accessLogLines } from './access-log.ts';
 import { previewProtocolLines } from './canary-lines.ts';
 import { forwardingLines, peerLines } from './client-address.ts';

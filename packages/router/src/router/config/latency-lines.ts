@@ -3,8 +3,8 @@
  * version is an entry in the frontend's stick table. During a canary every response is counted, and the key also has its
  * outcome and its client's group, because HAProxy has no stick counter left for a table of those.
  */
-import { token } from '../../../../base/src/haproxy/syntax.ts';
-import { LATENCY_BOUNDS } from '../../../../base/src/latency-buckets.ts';
+import { token } from '@holdfast/base/haproxy';
+import { LATENCY_BOUNDS } from '@holdfast/base/metrics';
 import { GRPC_STATUS_LINES } from './grpc-status.ts';
 import { linesOf } from './router-maps.ts';
 import type { BackendSpec } from './router-spec.ts';

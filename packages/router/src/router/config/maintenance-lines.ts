@@ -2,7 +2,7 @@
  * The maintenance page, and who gets past it. The frontend responds before it chooses a service, so these responses count as no
  * service's errors, and sticky sessions stay as they are.
  */
-import { token } from '../../../../base/src/haproxy/syntax.ts';
+import { token } from '@holdfast/base/haproxy';
 import { network } from './client-address.ts';
 import type { RouterSpec } from './router-spec.ts';
 

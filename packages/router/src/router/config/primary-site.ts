@@ -1,5 +1,5 @@
 /** The backend through which a replica site forwards requests, for users whose DNS still leads to it. */
-import { address } from '../../../../base/src/haproxy/syntax.ts';
+import { address } from '@holdfast/base/haproxy';
 import type { RouterSpec } from './router-spec.ts';
 
 export const PRIMARY_SITE = 'holdfast_primary_site';

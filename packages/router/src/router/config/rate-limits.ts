@@ -5,10 +5,10 @@
  * Only admitted requests count, and an entry expires one period after the last of them. A client that waits for
  * Retry-After is therefore admitted, however often it was rejected.
  */
-import { DECODE_LENIENTLY } from '../../../../sessions/src/protocol/percent-decoding.ts';
+import { quoted } from '@holdfast/base/haproxy';
+import { DECODE_LENIENTLY } from '@holdfast/sessions/protocol';
 import type { RateLimit } from '../../options.ts';
 import { byHost, byPath } from '../../request-match.ts';
-import { quoted } from '../../../../base/src/haproxy/syntax.ts';
 import { HAS_ADDRESS, network } from './client-address.ts';
 import { IS_OWN_HOST, isHost, pathLines, SLASHES } from './request-conditions.ts';
 import type { RouterSpec } from './router-spec.ts';

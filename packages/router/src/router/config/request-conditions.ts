@@ -1,8 +1,8 @@
 /** HAProxy's conditions for a request's host and path, which routes, redirects and rate limits share. */
+import { quoted, token } from '@holdfast/base/haproxy';
+import { plain } from '@holdfast/sessions/protocol';
 import type { RequestMatch } from '../../options.ts';
 import { hostsOf, isWildcard } from '../../request-match.ts';
-import { quoted, token } from '../../../../base/src/haproxy/syntax.ts';
-import { plain } from '../../../../sessions/src/protocol/assigned-cookie.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 /** The expression for the request's host, as `hostLines` finds it. */

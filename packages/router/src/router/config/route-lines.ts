@@ -2,8 +2,8 @@
  * The part of HAProxy's configuration that chooses a request's service, redirects it, or strips its prefix. What differs
  * between routes is in the map (`route-map.ts`), so the number of these lines does not depend on the number of routes.
  */
+import { quoted, token } from '@holdfast/base/haproxy';
 import { isWildcard } from '../../request-match.ts';
-import { quoted, token } from '../../../../base/src/haproxy/syntax.ts';
 import { configuredHosts, HOST, IS_OWN_HOST, NAMED_HOST_VARIABLE, SLASHES } from './request-conditions.ts';
 import { isByPathAlone, NO_ROUTE_BACKEND, REDIRECT_BACKEND, routeMap, SCOPES } from './route-map.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';

@@ -10,12 +10,11 @@
  *     ANY/old/ holdfast_redirect|/old|302|/new|/new/
  *     OWN/ holdfast_no_route|a.example and b.example
  */
+import { shortDigest, UserError } from '@holdfast/base';
+import { token } from '@holdfast/base/haproxy';
+import { listed } from '@holdfast/base/text';
 import type { Redirect, RequestMatch, Route } from '../../options.ts';
 import { byPath, byPrecedence, hostsOf, isWildcard } from '../../request-match.ts';
-import { shortDigest } from '../../../../base/src/digest.ts';
-import { UserError } from '../../../../base/src/errors.ts';
-import { listed } from '../../../../base/src/format.ts';
-import { token } from '../../../../base/src/haproxy/syntax.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 /** The backends that respond with 404 and with a redirect. No service can have these names. */

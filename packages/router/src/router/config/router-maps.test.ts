@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { NOBODY, ownerOfSlot, type OwnerTable } from '../../owner-table.ts';
-import { SLOTS } from '../../../../sessions/src/protocol/slot.ts';
 import { changesMap, EPOCH_ENTRY, activeEpoch, ownerMap } from './router-maps.ts';
-import { inSoak } from '../../../../testing/src/soak.ts';
+import { inSoak } from '@holdfast/testing/soak';
 
 const table = (epoch: number, owners: readonly string[], slots: ReadonlyMap<number, number>): OwnerTable => ({
   service: 'login',

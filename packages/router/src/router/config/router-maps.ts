@@ -1,7 +1,7 @@
 /** The names and contents of the map files in which HAProxy looks up users. */
-import { token } from '../../../../base/src/haproxy/syntax.ts';
+import { token } from '@holdfast/base/haproxy';
+import { SLOTS } from '@holdfast/sessions/protocol';
 import { changedSlots, NOBODY, type OwnerTable } from '../../owner-table.ts';
-import { SLOTS } from '../../../../sessions/src/protocol/slot.ts';
 
 /** A range of consecutive slots with the same owner index. `to` is exclusive. */
 interface OwnedRange {

@@ -1,6 +1,6 @@
 /** The input of a router's configuration: addresses, routes, services and their instances. */
+import type { UserKey } from '@holdfast/sessions/protocol';
 import type { RateLimit, Redirect, Route } from '../../options.ts';
-import type { UserKey } from '../../../../sessions/src/protocol/options.ts';
 
 export interface RouterSpec {
   /** The running router reports this, which shows which configuration is active. */

@@ -1,7 +1,7 @@
 /**
  * The TLS part of HAProxy's configuration: listener, versions and ciphers, the HTTP redirect, and X-Forwarded-Proto.
  */
-import { address, token } from '../../../../base/src/haproxy/syntax.ts';
+import { address, token } from '@holdfast/base/haproxy';
 import type { RouterSpec, TlsSpec } from './router-spec.ts';
 
 /** Returns the file with a certificate's chain and private key. Runtime commands also refer to it by this name. */

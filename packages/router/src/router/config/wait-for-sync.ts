@@ -6,7 +6,7 @@
  * The synced flag is a server in a backend that gets no requests, and is set by making that server ready. The worker
  * sets it itself, or a caller that knows there is nothing to sync sets it earlier.
  */
-import { quoted } from '../../../../base/src/haproxy/syntax.ts';
+import { quoted } from '@holdfast/base/haproxy';
 
 /** The backend with the synced flag. No service can have this name. */
 export const SYNC_BACKEND = 'holdfast_pins';

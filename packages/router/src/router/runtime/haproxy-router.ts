@@ -2,13 +2,13 @@
  * Observes and changes a running HAProxy through its runtime API. Every change is idempotent. Servers added here
  * disappear at a reload unless the configuration file has them too, so write the file first.
  */
-import { OperationError } from '../../../../base/src/errors.ts';
-import { hostAndPort } from '../../../../base/src/host-and-port.ts';
-import { connectedTo } from '../../../../base/src/process-sockets.ts';
+import { OperationError } from '@holdfast/base';
+import { address, CommandRefused, token, type RuntimeSocket } from '@holdfast/base/haproxy';
+import { hostAndPort } from '@holdfast/base/network';
+import { connectedTo } from '@holdfast/base/processes';
 import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
 import { isRouteMapFile, NO_ROUTE_BACKEND, REDIRECT_BACKEND } from '../config/route-map.ts';
 import { SessionCounts } from './session-counts.ts';
-import { address, token } from '../../../../base/src/haproxy/syntax.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 import { SHUTDOWN_BACKEND, SHUTDOWN_COMMAND } from '../config/router-shutdown.ts';
 import { changesFile, EPOCH_ENTRY, activeEpoch, mapFile } from '../config/router-maps.ts';
@@ -23,7 +23,6 @@ import {
   stickyServer,
   type ObservedServer,
 } from './runtime-replies.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer, SERVER_COMMANDS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';

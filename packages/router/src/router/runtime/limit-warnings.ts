@@ -1,5 +1,5 @@
 /** Warns of the router's limits that traffic has reached or nearly reached. Pure. */
-import { shareInUse, type LimitUse } from '../../../../base/src/limit-use.ts';
+import { shareInUse, type LimitUse } from '@holdfast/base';
 
 /** Visitors alone keep a table below this percentage, because they are dropped. */
 const TABLE_NEARLY_FULL = 90;

@@ -2,8 +2,8 @@
  * Ends what users had open when maintenance began. The page arrives by a reload, so all of that is in former workers, which only
  * HAProxy's master can still reach.
  */
-import { RouterUnreachable, RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { orUndefined } from '../../../../base/src/or-undefined.ts';
+import { orUndefined } from '@holdfast/base';
+import { RouterUnreachable, RuntimeSocket } from '@holdfast/base/haproxy';
 import { MASTER_SOCKET } from '../config/haproxy-config.ts';
 import { MAINTENANCE_VARIABLE } from '../config/maintenance-lines.ts';
 import { mustClose, openStreams, STREAM_GRACE_MS, type OpenStream } from './open-streams.ts';

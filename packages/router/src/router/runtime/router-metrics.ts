@@ -1,11 +1,9 @@
 /** Reads the metrics of a running HAProxy. */
 import { dirname } from 'node:path';
-import { errorCode, OperationError } from '../../../../base/src/errors.ts';
-import { defineMetrics, exposition } from '../../../../base/src/metrics/exposition.ts';
-import { readMetrics } from '../../../../base/src/metrics/read-metrics.ts';
+import { errorCode, OperationError } from '@holdfast/base';
+import { RuntimeSocket } from '@holdfast/base/haproxy';
+import { defineMetrics, exposition, LATENCY_BOUNDS, readMetrics, total } from '@holdfast/base/metrics';
 import { EXPORTER_PATH, exporterSocket } from '../config/exporter.ts';
-import { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { LATENCY_BOUNDS, total } from '../../../../base/src/latency-buckets.ts';
 import { connectionUse } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 

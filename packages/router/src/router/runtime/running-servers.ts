@@ -1,8 +1,8 @@
 /** Lists the servers of a running router that represent instances. */
-import { OperationError } from '../../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
 import { NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { observedServers, type ObservedServer } from './runtime-replies.ts';
-import type { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /**
  * The commands that list all servers and backends with their statistics (columns in chapter 9.1 of the management

@@ -2,8 +2,8 @@
  * Parses the replies of HAProxy's runtime API. The formats are in chapters 9.1 (CSV) and 9.3 of the management guide.
  * Columns are found by name, so later versions may add more.
  */
-import { total } from '../../../../base/src/latency-buckets.ts';
-import type { LimitUse } from '../../../../base/src/limit-use.ts';
+import type { LimitUse } from '@holdfast/base';
+import { total } from '@holdfast/base/metrics';
 import { EXPORTER_FRONTEND } from '../config/exporter.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { isLiveEntry } from '../config/ended-sessions.ts';

@@ -1,9 +1,9 @@
 /** Removes a server from a running router without stranding a user or aborting a request that could finish. */
-import { sleepOrThrow } from '../../../../base/src/sleep.ts';
+import { sleepOrThrow } from '@holdfast/base';
+import { CommandRefused, type RuntimeSocket } from '@holdfast/base/haproxy';
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer } from './running-servers.ts';
 import { streamsAt, type ObservedServer } from './runtime-replies.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /** How long HAProxy may take to release an idle server. */
 const LET_GO_TIMEOUT_MS = 5_000;

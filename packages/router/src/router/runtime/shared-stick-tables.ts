@@ -4,7 +4,7 @@
  * has it serves that user. Each router therefore also keeps a list of servers whose entries are ignored, wherever they
  * come from.
  */
-import { token } from '../../../../base/src/haproxy/syntax.ts';
+import { CommandRefused, token, type RuntimeSocket } from '@holdfast/base/haproxy';
 import { RELEASED_TABLE, releasedCommand, releasedIds } from '../config/released-instances.ts';
 import { freedFile } from '../config/router-maps.ts';
 import {
@@ -17,7 +17,6 @@ import {
   type ConfiguredPeer,
 } from './runtime-replies.ts';
 import { clearStickySessions } from './sticky-sessions.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 import { SYNC_BACKEND, MARK_SYNCED_COMMAND } from '../config/wait-for-sync.ts';
 
 /** A range of ids, with both bounds exclusive. */

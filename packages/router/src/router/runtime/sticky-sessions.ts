@@ -1,7 +1,6 @@
 /** Counts and clears the sticky sessions on one server of a running router. */
+import { CommandRefused, token, type RuntimeSocket } from '@holdfast/base/haproxy';
 import { isLiveEntry } from '../config/ended-sessions.ts';
-import { token } from '../../../../base/src/haproxy/syntax.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /** A server, by its service and its numeric id. */
 export interface StickyServerRef {

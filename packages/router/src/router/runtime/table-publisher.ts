@@ -5,7 +5,8 @@
  *
  * Between the two swaps of a full update the older epoch is reported, so an update that stops there is repeated.
  */
-import { OperationError } from '../../../../base/src/errors.ts';
+import { OperationError } from '@holdfast/base';
+import { CommandRefused, type RuntimeSocket } from '@holdfast/base/haproxy';
 import type { OwnerTable } from '../../owner-table.ts';
 import {
   changesFile,
@@ -16,7 +17,6 @@ import {
   ownerMap,
 } from '../config/router-maps.ts';
 import { mapValue, preparedVersion } from './runtime-replies.ts';
-import { CommandRefused, type RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
 
 /** A command and its payload must fit into HAProxy's 16 KiB buffer. */
 const PAYLOAD_BYTES = 12_000;

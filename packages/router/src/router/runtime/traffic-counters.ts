@@ -1,8 +1,8 @@
 /** Reads the counters of a running HAProxy from which its traffic is computed. */
-import type { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
+import type { Histogram } from '@holdfast/base/metrics';
 import { infoField, sessionTables, table } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
-import type { Histogram } from '../../../../base/src/latency-buckets.ts';
 
 export interface ServiceCounters {
   /** The responses since the worker started, including those that the router generated for the service. */

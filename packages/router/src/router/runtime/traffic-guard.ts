@@ -1,5 +1,5 @@
 /** Protects the users of a running HAProxy from failing instances and from crowds, on a machine and in a router pod. */
-import type { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
 import { dispensableEntries } from '../config/ended-sessions.ts';
 import { findOutliers, type OutlierState } from '../outliers.ts';
 import { describeFailing, type RouterReport } from '../router-report.ts';

@@ -1,7 +1,7 @@
 /** Reads the counters of a running HAProxy by which versions are compared. */
-import type { RuntimeSocket } from '../../../../base/src/haproxy/runtime-socket.ts';
-import { LATENCY_BOUNDS, total } from '../../../../base/src/latency-buckets.ts';
-import { CLIENT_GROUPS } from '../../../../sessions/src/protocol/slot.ts';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
+import { LATENCY_BOUNDS, total } from '@holdfast/base/metrics';
+import { CLIENT_GROUPS } from '@holdfast/sessions/protocol';
 import { LATENCY_TABLE } from '../config/latency-lines.ts';
 import type { VersionCounters } from '../router-state.ts';
 import { infoField, table } from './runtime-replies.ts';

@@ -1,5 +1,5 @@
 /** Finds the other processes of a running HAProxy in /proc. */
-import { readProcFile } from '../../../../base/src/process-usage.ts';
+import { readProcFile } from '@holdfast/base/processes';
 import { infoField } from './runtime-replies.ts';
 
 /**

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 import { manifestsHeader } from '../../../../../../scripts/controller-manifests.ts';
-import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
 import { controllerObjects } from './controller-objects.ts';
 
 test('the manifests that deploy installs are those of the current chart', () => {

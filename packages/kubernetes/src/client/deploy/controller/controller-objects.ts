@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { version } from '../../../../../base/src/own-build.ts';
-import { valueAt } from '../../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
+import { valueAt } from '@holdfast/base';
+import { PACKAGE_FOLDER, version } from '@holdfast/base/processes';
+import type { KubeObject } from '@holdfast/kube';
 import { appCustomResourceDefinition } from '../../../platform/crd/app-definition.ts';
-import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
 import { ARCHITECTURE_LABEL } from '../../../platform/objects/names.ts';
 import { INSTALLED_BY } from './controller-plan.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
+import type { KubeObject } from '@holdfast/kube';
 import { INSTALLED_BY, planController, type InstalledController, type Offer } from './controller-plan.ts';
 import { changedValues, latestRelease, type HelmRelease } from './helm-release.ts';
 

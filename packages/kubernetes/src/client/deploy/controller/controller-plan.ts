@@ -1,7 +1,7 @@
 /** Decides what a deploy does about the controller, which all Apps of the cluster share. Pure. */
-import { valueAt } from '../../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
-import { compareVersions } from '../../../../../engine/src/platform/version-mismatch.ts';
+import { valueAt } from '@holdfast/base';
+import { compareVersions } from '@holdfast/engine/status';
+import type { KubeObject } from '@holdfast/kube';
 import { releaseBlocker, type HelmRelease } from './helm-release.ts';
 
 /** Marks the Deployment of a controller that has the chart's default values, so that applying those loses nothing. */

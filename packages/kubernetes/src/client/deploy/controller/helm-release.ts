@@ -1,9 +1,8 @@
 /** Reads the Helm release of a controller, and decides whether and how Helm may upgrade it. Pure. */
 import { gunzipSync } from 'node:zlib';
-import { orUndefined } from '../../../../../base/src/or-undefined.ts';
-import { valueAt } from '../../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
-import { compareVersions } from '../../../../../engine/src/platform/version-mismatch.ts';
+import { orUndefined, valueAt } from '@holdfast/base';
+import { compareVersions } from '@holdfast/engine/status';
+import type { KubeObject } from '@holdfast/kube';
 
 export interface HelmRelease {
   readonly name: string;

@@ -1,9 +1,9 @@
 /** Upgrades a controller that Helm installed by running the user's Helm, so that the release and its history stay true. */
 import { join } from 'node:path';
-import type { Target } from '../../../../../client/src/app-client.ts';
+import { PACKAGE_FOLDER } from '@holdfast/base/processes';
+import type { Target } from '@holdfast/client';
 import { withExplicitContext } from '../../connection.ts';
 import { runTool } from '../images/run-tool.ts';
-import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
 import { changedValues, type HelmRelease } from './helm-release.ts';
 
 /** Keeps the user's values, and takes the defaults from the new chart. Helm has it since 3.14. */

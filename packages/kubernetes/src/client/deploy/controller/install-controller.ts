@@ -1,13 +1,18 @@
 /** Observes the controller, and installs it without Helm. */
-import { OperationError, UserError } from '../../../../../base/src/errors.ts';
-import { pollUntil } from '../../../../../base/src/poll.ts';
-import type { KubeClient } from '../../../../../kube/src/kube-client.ts';
-import { unlessForbidden, apiError, isForbidden } from '../../../../../kube/src/kube-error.ts';
-import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../../../kube/src/kube-object.ts';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
+import {
+  apiError,
+  isForbidden,
+  objectPath,
+  RESOURCE_TYPES,
+  unlessForbidden,
+  type KubeClient,
+  type KubeObject,
+} from '@holdfast/kube';
 import { CONTROLLERS } from '../../../platform/objects/names.ts';
 import type { Pod } from '../../../platform/observe/kinds.ts';
 import { podProblem } from '../../../platform/observe/pod-problem.ts';
-import type { Target } from '../../../../../client/src/app-client.ts';
 import { CONTROLLER, controllerObjects, type ControllerSettings } from './controller-objects.ts';
 import {
   isServing,

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import type { Build } from '../../../../../spec/src/service-model.ts';
+import type { Build } from '@holdfast/spec';
 import { contentTag, resolveBuild } from './build-context.ts';
 
 const IGNORE = '\uFEFF# comment\r\n*.md\r\nvendor\r\n!vendor/own/*.js\r\n**/*.log\r\n';

@@ -3,15 +3,15 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { UserError } from '@holdfast/base';
 import {
   contextEntries,
+  privateFiles,
   resolveContext,
   type BuildContext,
   type ContextFolder,
-} from '../../../../../init/src/build-context/context-entries.ts';
-import { privateFiles } from '../../../../../init/src/build-context/private-files.ts';
-import type { Build } from '../../../../../spec/src/service-model.ts';
-import { UserError } from '../../../../../base/src/errors.ts';
+} from '@holdfast/init/build-context';
+import type { Build } from '@holdfast/spec';
 
 export interface BuildInput extends BuildContext {
   /** Such as `linux/amd64`. */

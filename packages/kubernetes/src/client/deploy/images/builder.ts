@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { UserError } from '../../../../../base/src/errors.ts';
+import { UserError, type Environment } from '@holdfast/base';
 import type { BuildInput } from './build-context.ts';
 import { runTool, type ToolContext } from './run-tool.ts';
 

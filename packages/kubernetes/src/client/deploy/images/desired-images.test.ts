@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { missingIgnoreLines } from '../../../../../init/src/build-context/ignore-files.ts';
-import { identityOf } from '../../../../../backup/src/archive/keys.ts';
-import { UserError } from '../../../../../base/src/errors.ts';
+import { identityOf } from '@holdfast/backup';
+import { UserError } from '@holdfast/base';
+import { missingIgnoreLines } from '@holdfast/init/build-context';
 import { loadClusterFile } from '../cluster-file.ts';
 import { serviceImages } from './desired-images.ts';
 

@@ -1,14 +1,10 @@
 /** Lists the images that a deploy needs, and says for which platform they are built. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { contextFolders } from '../../../../../init/src/build-context/context-entries.ts';
-import { namedSecrets } from '../../../../../init/src/build-context/named-secrets.ts';
-import type { Build } from '../../../../../spec/src/service-model.ts';
-import { PACKAGE_FOLDER } from '../../../../../base/src/own-program.ts';
-import { defined } from '../../../../../base/src/defined.ts';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { errorCode, messageOf, UserError } from '../../../../../base/src/errors.ts';
-import { version } from '../../../../../base/src/own-build.ts';
+import { defined, errorCode, messageOf, UserError, type Environment } from '@holdfast/base';
+import { PACKAGE_FOLDER, version } from '@holdfast/base/processes';
+import { contextFolders, namedSecrets } from '@holdfast/init/build-context';
+import type { Build } from '@holdfast/spec';
 import type { ClusterFile } from '../cluster-file.ts';
 import { contentTag, refusePrivateFiles, resolveBuild, type ImageSource } from './build-context.ts';
 import type { ImageName } from './image-store.ts';

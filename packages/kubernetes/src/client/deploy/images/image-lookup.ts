@@ -1,9 +1,8 @@
 /** Finds out what an image declares, without pulling it. As in Compose, a local image takes precedence over the registry's. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { parseImageConfig, type ImageConfig } from '../../../../../init/src/compose/image-config.ts';
-import { messageOf, OperationError, UserError } from '../../../../../base/src/errors.ts';
-import { valueAt } from '../../../../../base/src/raw-value.ts';
+import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
+import { parseImageConfig, type ImageConfig } from '@holdfast/init/build-context';
 import { findBuilder, inspectCommand, type Builder } from './builder.ts';
 import { findLogin } from './registry-login.ts';
 import { imageDocument, parseRegistry } from './registry.ts';

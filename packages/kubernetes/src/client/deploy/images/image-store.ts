@@ -1,9 +1,8 @@
 /** Where built images go: to a registry, or straight into the nodes of a local cluster. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError } from '../../../../../base/src/errors.ts';
-import { valueAt } from '../../../../../base/src/raw-value.ts';
-import type { KubeObject } from '../../../../../kube/src/kube-object.ts';
+import { OperationError, valueAt } from '@holdfast/base';
+import type { KubeObject } from '@holdfast/kube';
 import { builderFolder, pushCommand, saveCommand, type Builder } from './builder.ts';
 import { digestOfTag, type Registry } from './registry.ts';
 import { runFolded, type ToolContext } from './run-tool.ts';

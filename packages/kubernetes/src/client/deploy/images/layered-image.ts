@@ -1,15 +1,14 @@
 /** A build with `from` or `copy`: a temporary Dockerfile adds the project's folders to the image, and the project's own stays unchanged. */
 import { chmod, cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { sha256, type Environment } from '@holdfast/base';
 import {
   contextEntries,
   copiedFolder,
   resolveContext,
   type ContextFolder,
-} from '../../../../../init/src/build-context/context-entries.ts';
-import type { Build } from '../../../../../spec/src/service-model.ts';
-import { sha256 } from '../../../../../base/src/digest.ts';
-import type { Environment } from '../../../../../base/src/environment.ts';
+} from '@holdfast/init/build-context';
+import type { Build } from '@holdfast/spec';
 import { contentTag, TAG_LENGTH, type BuildInput, type ImageSource } from './build-context.ts';
 import { builderFolder } from './builder.ts';
 

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { appFromData } from '../../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import { asDeployed } from '../as-deployed.ts';
 import { withMigrationsImage } from '../built-images.ts';
 import { bundleOf } from '../bundle.ts';

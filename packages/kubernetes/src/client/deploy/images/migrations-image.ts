@@ -1,10 +1,8 @@
 /** The image of migrations that do not fit a ConfigMap. It has only the files that Holdfast reads, not the whole folder. */
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sha256 } from '../../../../../base/src/digest.ts';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { UserError } from '../../../../../base/src/errors.ts';
-import { placeholderFile } from '../../../../../migrator/src/files/placeholders.ts';
+import { sha256, UserError, type Environment } from '@holdfast/base';
+import { placeholderFile } from '@holdfast/migrator/files';
 import { signIn } from '../../export/secret-content.ts';
 import type { MigrationContents } from '../migration-files.ts';
 import { TAG_LENGTH, type BuildInput } from './build-context.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFromData } from '../../../../../spec/src/parse.ts';
+import { appFromData } from '@holdfast/spec/parse';
 import type { Node } from '../../../platform/observe/kinds.ts';
 import { withDeployedAdditions } from '../built-images.ts';
 import type { ClusterFile } from '../cluster-file.ts';

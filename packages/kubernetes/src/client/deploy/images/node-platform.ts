@@ -1,8 +1,6 @@
 /** Decides for which platform images are built, and keeps their pods on its nodes. Pure. */
-import type { App } from '../../../../../spec/src/model.ts';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { UserError } from '../../../../../base/src/errors.ts';
-import { entriesOf, isMap, valueAt } from '../../../../../base/src/raw-value.ts';
+import { entriesOf, isMap, UserError, valueAt, type Environment } from '@holdfast/base';
+import type { App } from '@holdfast/spec';
 import { ARCHITECTURE_LABEL } from '../../../platform/objects/names.ts';
 import type { Node } from '../../../platform/observe/kinds.ts';
 import { isWorker } from '../../../platform/observe/placement.ts';

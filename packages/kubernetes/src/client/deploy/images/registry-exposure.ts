@@ -1,5 +1,5 @@
 /** Finds what pushing to a registry, or copying its login into a cluster, would give away. Pure. */
-import { listed } from '../../../../../base/src/format.ts';
+import { listed } from '@holdfast/base/text';
 import type { ImageName } from './image-store.ts';
 import { TOKEN_USER, type Login } from './registry-login.ts';
 import type { Registry } from './registry.ts';

@@ -4,9 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { errorCode, UserError } from '../../../../../base/src/errors.ts';
-import { entriesOf, valueAt } from '../../../../../base/src/raw-value.ts';
+import { entriesOf, errorCode, UserError, valueAt, type Environment } from '@holdfast/base';
 
 export interface Login {
   readonly username: string;

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { sha256 } from '../../../../../base/src/digest.ts';
+import { sha256 } from '@holdfast/base';
 import { basicAuth, findLogin } from './registry-login.ts';
 import { digestOfTag, parseRegistry } from './registry.ts';
 

@@ -2,13 +2,8 @@
 import { request as secureRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { urlToHttpOptions } from 'node:url';
-import { sha256 } from '../../../../../base/src/digest.ts';
-import type { Environment } from '../../../../../base/src/environment.ts';
-import { messageOf, OperationError, UserError } from '../../../../../base/src/errors.ts';
-import { sendRequest } from '../../../../../base/src/http-request.ts';
-import { proxyFor } from '../../../../../base/src/proxy.ts';
-import { valueAt } from '../../../../../base/src/raw-value.ts';
-import { connectionPool } from '../../../../../base/src/tunnel.ts';
+import { messageOf, OperationError, sha256, UserError, valueAt, type Environment } from '@holdfast/base';
+import { connectionPool, proxyFor, sendRequest } from '@holdfast/base/network';
 import { basicAuth, type Login } from './registry-login.ts';
 
 export interface Registry {

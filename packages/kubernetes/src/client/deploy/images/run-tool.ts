@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { errorCode, OperationError, UserError } from '../../../../../base/src/errors.ts';
-import type { Target } from '../../../../../client/src/app-client.ts';
+import { errorCode, OperationError, UserError } from '@holdfast/base';
+import type { Target } from '@holdfast/client';
 
 export type ToolContext = Pick<Target, 'env' | 'interrupted' | 'notify'>;
 

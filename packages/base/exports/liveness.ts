@@ -1,0 +1,21 @@
+/** Tells a process that hangs from one that is busy. */
+export { ChildWatch } from '../src/liveness/child-watch.ts';
+export {
+  examine,
+  HANG_TIMING,
+  NotListening,
+  untilHung,
+  type HangTiming,
+} from '../src/liveness/hang-watch.ts';
+export { respondWhenLive, serveLive } from '../src/liveness/live-server.ts';
+export { LoopProgress } from '../src/liveness/loop-progress.ts';
+export { masterSocket, masterSocketArguments, probeGreeting, probeHaproxy } from '../src/liveness/probes.ts';
+export {
+  killedText,
+  LIVE_PATH,
+  liveText,
+  problemsIn,
+  silenceText,
+  STALLED_TEXT,
+} from '../src/liveness/silence-text.ts';
+export { threadsOf, threadsWithChildren } from '../src/liveness/thread-activity.ts';

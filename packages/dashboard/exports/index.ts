@@ -1,0 +1,2 @@
+/** The dashboard's server. */
+export { serveDashboard } from '../src/server.ts';

@@ -1,0 +1,91 @@
+/** What a platform observes and applies, and what it derives from the release state. */
+export { backendsOf } from '../src/platform/app-backends.ts';
+export { backupSettings, volumeSettings } from '../src/platform/backup-settings.ts';
+export {
+  PLACEMENT_ORDER,
+  VARIABLES_ORDER,
+  withSortedKeys,
+  type KeyOrder,
+} from '../src/platform/key-order.ts';
+export {
+  blockedDatabase,
+  databaseOf,
+  MAY_HANG_AFTER_MS,
+  type BackendObservation,
+  type BackupObservation,
+  type ContractObservation,
+  type DatabaseMember,
+  type DatabaseObservation,
+  type DatabasePreflight,
+  type EventHoldObservation,
+  type HandoffActivity,
+  type InstanceObservation,
+  type InstanceState,
+  type LedgerObservation,
+  type MigrationsObservation,
+  type ObjectObservation,
+  type Observation,
+  type OpenToUsers,
+  type RedundancyObservation,
+  type RefusedPod,
+  type RolloutObservation,
+  type RoutedServer,
+  type RouterObservation,
+  type ScalingObservation,
+  type ServiceProxyObservation,
+  type SessionObservation,
+} from '../src/platform/observation.ts';
+export {
+  ResolvedAppOutdated,
+  SecretIsMissing,
+  StepRefused,
+  type ActiveAppState,
+  type CodeQuestion,
+  type ControllerState,
+  type ControllerStateStore,
+  type Platform,
+  type ResolvedApp,
+  type VersionProbes,
+} from '../src/platform/platform.ts';
+export { publishedSettings } from '../src/platform/published-settings.ts';
+export { kubernetesRevisionHash, machineRevisionHash } from '../src/platform/revision-hash.ts';
+export {
+  componentOfStep,
+  describeStep,
+  isJobStep,
+  type ClusterJobStep,
+  type ClusterStep,
+  type MachineJobStep,
+  type MachineStep,
+  type PublishTableStep,
+  type ScaleStep,
+  type SessionStep,
+  type Upkeep,
+  type UpkeepStep,
+} from '../src/platform/step.ts';
+export {
+  hadTimeWithDatabase,
+  isDatabaseDown,
+  type DatabaseClock,
+} from '../src/platform/time-with-database.ts';
+export {
+  isHeld,
+  maintenanceRouting,
+  servingOf,
+  sideBySide,
+  sideOf,
+  structureWith,
+  versionSplits,
+  withServing,
+  type Serving,
+} from '../src/release/serving.ts';
+export {
+  isReleaseStep,
+  nextMaintenance,
+  nextState,
+  releaseStateOf,
+  type Maintenance,
+  type ReleaseState,
+  type ReleaseStep,
+  type ReplicaSiteRole,
+} from '../src/release/state.ts';

@@ -1,0 +1,2 @@
+/** The process in each router's pod. */
+export { router } from '../src/daemon/router/main.ts';

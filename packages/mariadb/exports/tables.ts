@@ -1,0 +1,52 @@
+/** Holdfast's own tables, and which of the user's tables are safe. */
+export {
+  erase,
+  erasureIn,
+  erasureSql,
+  erasureStatement,
+  keepingStatements,
+  MINIMAL_IMAGE,
+  type Erasure,
+} from '../src/erasure.ts';
+export {
+  AWAIT_SUBMISSION,
+  entryTable,
+  FIND_SUBMISSION,
+  headTable,
+  itemTable,
+  ledgerTables,
+  nodeTable,
+  sequencerTable,
+  SUBMISSION_POLL_MS,
+} from '../src/ledger-tables.ts';
+export {
+  AWAITS_INITIAL_DATA,
+  holdMigrationsSql,
+  holdReason,
+  holdTable,
+  isHoldReason,
+  journalTable,
+  RELEASE_HOLD,
+} from '../src/migration-hold.ts';
+export { copyTable, leaseTable, othersTable, ownTables } from '../src/own-tables.ts';
+export { ENFORCE_INNODB, EXEMPT_SERVICES } from '../src/tables/enforce-innodb.ts';
+export {
+  TOLERATE_MEMORY_TABLES,
+  tolerateMemoryTable,
+  tolerateMemoryTables,
+} from '../src/tables/memory-tables.ts';
+export { tablesIn, tablesQuery } from '../src/tables/read-tables.ts';
+export { storedTables } from '../src/tables/stored-tables.ts';
+export {
+  changeRefusal,
+  definedTable,
+  describeProblem,
+  engineRefusal,
+  hasLocalRows,
+  isTableWarning,
+  tableProblems,
+  tableWarnings,
+  warnsOfLostRows,
+  type TableFacts,
+  type TableProblem,
+} from '../src/tables/table-safety.ts';

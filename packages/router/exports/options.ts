@@ -1,0 +1,3 @@
+/** What a router can be asked to do. The parser imports it, so it stays free of heavy code. */
+export type { Acme, RateLimit, Redirect, RequestMatch, Route, TableKind } from '../src/options.ts';
+export { byPrecedence, coversHost, hostsOf, isWildcard, matches, parseMatch } from '../src/request-match.ts';

@@ -1,0 +1,63 @@
+/** The model of an application, and what follows from it. It does not load the parser. */
+export { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../src/database-variables.ts';
+export { canSplitUsers, isRouted, listeningServices } from '../src/listening-services.ts';
+export { APP_FILE_NAME, locateApp, type AppLocation } from '../src/locate.ts';
+export type {
+  App,
+  Backup,
+  Database,
+  ExternalDatabase,
+  FileSource,
+  Gateway,
+  Health,
+  Ingress,
+  ManagedDatabase,
+  Migrations,
+  Notify,
+  Placement,
+  Resources,
+  RolloutSteps,
+  Router,
+  ScheduledJob,
+  SecretSource,
+  Service,
+  SmokeRequest,
+  Stateful,
+  ValueSource,
+  Volume,
+} from '../src/model.ts';
+export { isMultiPrimary } from '../src/multi-primary.ts';
+export { neededSecrets, type NeededSecret } from '../src/needed-secrets.ts';
+export { notifyUrl } from '../src/notify-url.ts';
+export {
+  containerWorkingDir,
+  machineWorkingDir,
+  notesForCluster,
+  notesForMachine,
+} from '../src/platform-keys.ts';
+export { publicHosts } from '../src/public-hosts.ts';
+export { isProxied, proxyHeaders } from '../src/router-proxies.ts';
+export {
+  hasDatabaseAccount,
+  hasSqlProxy,
+  ledgerAccessOf,
+  PRIMARY_WAIT,
+  servicesWithAccount,
+  SQL_PROXY_PORTS,
+  USUAL_DATABASE_PORT,
+} from '../src/service-access.ts';
+export type { Build } from '../src/service-model.ts';
+export {
+  addressedServices,
+  addressVariables,
+  DEFAULT_PORT,
+  expandTemplate,
+  layoutVariables,
+  portsOf,
+  templatesOf,
+  variablesIn,
+} from '../src/service-variables.ts';
+export { requireSharedStore, requireSiteKey } from '../src/site-checks.ts';
+export { tlsSecrets } from '../src/tls-secrets.ts';
+export { describeUnprotected, volumesWithoutBackup } from '../src/unprotected-volumes.ts';
+export { hasOwnVolumes, isUsedByMany, stopsForRestore } from '../src/volumes.ts';

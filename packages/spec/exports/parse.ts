@@ -1,0 +1,15 @@
+/** Loads and parses holdfast.yaml, and the files beside it. */
+export { dotenvClashes } from '../src/dotenv-clashes.ts';
+export { readEnvFile, readNamedFile } from '../src/env-file.ts';
+export { findEnvironment } from '../src/environments.ts';
+export { FileError, formatPath, type FileProblem } from '../src/file-error.ts';
+export { initialDataOf } from '../src/initial-data.ts';
+export { loadApp, readText, readTexts, shortName } from '../src/load.ts';
+export { withPageText } from '../src/maintenance-page.ts';
+export { parseFile, type Validated } from '../src/parse-file.ts';
+export { appFromData, parseApp, parseMergedApp } from '../src/parse.ts';
+export { unlessEmpty } from '../src/to-service.ts';
+export { defaultDatabaseName, MAX_COMBINED_NAME_LENGTH } from '../src/validation/cross-field.ts';
+export type { ValidationFinding } from '../src/validation/finding.ts';
+export { schemaFindings, type FileKind } from '../src/validation/schema-findings.ts';
+export { readYaml } from '../src/yaml-text.ts';
