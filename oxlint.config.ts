@@ -1,9 +1,9 @@
 import { defineConfig } from 'oxlint';
-import { importRules } from './scripts/import-rules.ts';
 
 // oxlint-disable-next-line import/no-default-export -- oxlint reads its configuration from the default export.
 export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'promise', 'node'],
+  jsPlugins: ['./scripts/lint-rules.ts'],
   categories: { correctness: 'error', suspicious: 'error' },
   options: { typeAware: true },
   ignorePatterns: ['node_modules', 'dist', '**/.holdfast/**'],
@@ -24,7 +24,12 @@ export default defineConfig({
     'typescript/no-meaningless-void-operator': 'off',
     'typescript/no-unsafe-class-instance-assignment': 'off',
     'typescript/no-unsafe-never': 'off',
-    complexity: ['error', { max: 10, variant: 'modified' }],
+    'holdfast/package-imports': 'error',
+    'holdfast/one-assignment': 'error',
+    'no-sequences': ['error', { allowInParentheses: false }],
+    'no-unused-expressions': ['error', { allowShortCircuit: false, allowTernary: false }],
+    // A lower limit makes people hide branches in expressions.
+    complexity: ['error', { max: 15, variant: 'modified' }],
     'max-depth': ['error', { max: 3 }],
     'max-params': ['error', { max: 4 }],
     'no-var': 'error',
@@ -39,9 +44,8 @@ export default defineConfig({
     'unicorn/no-array-reverse': 'off',
   },
   overrides: [
-    ...importRules(),
     {
-      files: ['**/*.test.ts', 'test/**/*.ts', 'bench/**/*.ts'],
+      files: ['**/*.test.ts', '**/test/**/*.ts', 'e2e/**/*.ts', 'packages/testing/**/*.ts', 'bench/**/*.ts'],
       // A property that is not awaited cannot fail its test, so only the runner's own calls may float.
       rules: {
         'typescript/no-floating-promises': [

@@ -172,7 +172,8 @@ async function blobs(progress: Progress): Promise<Measurement[]> {
   }
   while ((await app.run(['backup', 'list'])).stderr !== '') progress('waiting for the archive');
   const checksum = (): Promise<string> => write(app, 'SELECT COUNT(*), SUM(CRC32(content)) FROM scan');
-  const [expected, archiver] = [await checksum(), await peakOf(app.pids()['backup'])];
+  const expected = await checksum();
+  const archiver = await peakOf(app.pids()['backup']);
   await loseMachine(app);
   progress('restoring the blobs');
   const restore = await restorePeak(app, '--from', `s3://${BUCKET}/shop`, '--key', 'key.txt');

@@ -46,7 +46,8 @@ database: { topology: ${topology} }
   try {
     for (const [name, change] of Object.entries(CHANGES)) {
       const pauses = { own: [] as number[], peer: [] as number[] };
-      const [ownBefore, peerBefore] = [own.failures.length, peer.failures.length];
+      const ownBefore = own.failures.length;
+      const peerBefore = peer.failures.length;
       while (pauses.own.length < TIMES) {
         await untilRedundant(app);
         await untilWorking();

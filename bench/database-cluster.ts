@@ -31,7 +31,8 @@ export const databaseCluster: Bench = {
       const pod = await app.primary();
       // Most clients reach the proxy of a pod other than the primary's.
       const other = (await app.pods()).find(({ metadata }) => metadata.uid !== pod.metadata.uid);
-      const [primary, proxy] = [await urlAt(app, pod, PORTS.member), await urlAt(app, other, PORTS.database)];
+      const primary = await urlAt(app, pod, PORTS.member);
+      const proxy = await urlAt(app, other, PORTS.database);
       measurements.push(...(await writeCosts(`cluster.${topology}`, { single, primary, proxy })));
     }
     return measurements;

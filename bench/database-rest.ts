@@ -56,7 +56,8 @@ async function timeOf(servers: ReplicatedDatabase, { target, signal, processes }
   await delay(SETTLE_MS + HEARTBEAT_MS * Math.random());
   const before = await servers.healthy();
   const id = (target === 'primary' ? before.primary : before.standby?.id) ?? '';
-  const [agent, server] = [servers.agents.get(id), servers.serverOf(id)];
+  const agent = servers.agents.get(id);
+  const server = servers.serverOf(id);
   const start = performance.now();
   if (processes.includes('agent')) agent?.kill(signal);
   if (processes.includes('server')) process.kill(server, signal);

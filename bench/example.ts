@@ -56,7 +56,8 @@ export class Example implements AsyncDisposable {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: COMMAND_TIMEOUT_MS,
     });
-    let [output, errors] = ['', ''];
+    let output = '';
+    let errors = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text));
     const [code] = (await once(child, 'close')) as [number | null];

@@ -22,7 +22,8 @@ export class Growth {
     const costs: Cost[] = [];
     try {
       while (costs.length < runs) {
-        const [before, began] = [this.#cpuSeconds(), performance.now()];
+        const before = this.#cpuSeconds();
+        const began = performance.now();
         await work();
         costs.push({ wall: (performance.now() - began) / 1_000, cpu: this.#cpuSeconds() - before });
       }

@@ -103,7 +103,8 @@ function total(costs: readonly Cost[]): Cost {
 
 /** The memory is the highest of one sample per second, because a heap grows and shrinks. */
 async function costOf(pid: number): Promise<Cost> {
-  const [start, before] = [performance.now(), cpuSeconds(pid)];
+  const start = performance.now();
+  const before = cpuSeconds(pid);
   let memory = 0;
   for (let second = 0; second < WINDOW_SECONDS; second++) {
     await delay(1000);

@@ -36,8 +36,10 @@ export const kill: Bench = {
       );
       kills.push(result);
     }
-    const [out, replaced] = [kills.map((k) => k.out), kills.map((k) => k.replaced)];
-    const [failed, asked] = [sum(kills.map((k) => k.failed)), sum(kills.map((k) => k.asked))];
+    const out = kills.map((k) => k.out);
+    const replaced = kills.map((k) => k.replaced);
+    const failed = sum(kills.map((k) => k.failed));
+    const asked = sum(kills.map((k) => k.asked));
     return [
       {
         name: 'kill.out',

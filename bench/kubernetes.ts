@@ -71,7 +71,8 @@ async function untilActive(holdfast: Holdfast, progress: Progress): Promise<Meas
   const load = await startLoad(await app.url(), crew(0));
   try {
     const times = await timesUntilActive(app);
-    const [value, slowest] = [median(times), Math.max(...times)];
+    const value = median(times);
+    const slowest = Math.max(...times);
     progress(
       `${times.length} owner tables active after ${value.toFixed(0)} ms, at most ${slowest.toFixed(0)} ms`,
     );

@@ -65,7 +65,8 @@ export async function openLoop(append: Append, rate: number, seconds: number): P
   for (let sent = 0; sent < total;) {
     const due = Math.min(total, Math.floor(((performance.now() - start) * rate) / 1_000));
     for (; sent < due; sent += 1) {
-      const [index, from] = [sent, start + (sent * 1_000) / rate];
+      const index = sent;
+      const from = start + (sent * 1_000) / rate;
       const answered = append(`open-${index}`).then(() => {
         times[index] = performance.now() - from;
         waiting.delete(answered);

@@ -48,7 +48,8 @@ async function checkpoints(ledgers: LedgerProcesses): Promise<Measurement> {
     }
     return median(times);
   };
-  const [peer, value] = [await timeOf(LOGS[0]), await timeOf(LOGS[1])];
+  const peer = await timeOf(LOGS[0]);
+  const value = await timeOf(LOGS[1]);
   const about = `from the last receipt until ${LOGS[1]} logs have their checkpoints; the peer has ${LOGS[0]}`;
   return { name: 'ledger-many.checkpoints', value, unit: 's', peer, about };
 }
@@ -75,7 +76,8 @@ async function following(ledgers: LedgerProcesses): Promise<Measurement[]> {
     return { ms: median(times), memory: residentMegabytes(ledgers.pid(NAME)) };
   };
   try {
-    const [few, many] = [await costsOf(FOLLOWERS[0]), await costsOf(FOLLOWERS[1])];
+    const few = await costsOf(FOLLOWERS[0]);
+    const many = await costsOf(FOLLOWERS[1]);
     const start = performance.now();
     const { statusCode } = (await follow()).resume();
     if (statusCode !== 429) throw new Error(`a follower past the limit got ${statusCode}`);

@@ -40,7 +40,8 @@ async function measure(topology: (typeof TOPOLOGIES)[number]): Promise<Measureme
     await ledgers.start('ledger', url);
     await ledgers.until('ledger', 'leading');
     const client = ledgers.client('ledger');
-    const [plain, appended]: [number[], number[]] = [[], []];
+    const plain: number[] = [];
+    const appended: number[] = [];
     for (let turn = 0; turn < TURNS; turn += 1) {
       const name = String(turn);
       plain.push(await plainRate(connection, ENTRIES, name));

@@ -158,7 +158,8 @@ function openTurn(client: Ledger, log: string, rate = OPEN_RATE): Promise<OpenLo
 
 async function measureTimes(client: Ledger, jetStream: JetStream | undefined): Promise<Measurement[]> {
   await openTurn(client, 'warm-up', OPEN_RATE / 5);
-  const [own, peers] = [[] as OpenLoop[], [] as OpenLoop[]];
+  const own = [] as OpenLoop[];
+  const peers = [] as OpenLoop[];
   for (let turn = 0; turn < TURNS; turn += 1) {
     own.push(await openTurn(client, `open-${turn}`));
     if (jetStream !== undefined)

@@ -10,7 +10,8 @@ const lost = new WeakSet<Connection>();
 const running: Promise<unknown>[] = [];
 
 async function respond({ pathname, searchParams }: URL): Promise<unknown> {
-  const [from, to] = [Number(searchParams.get('from')), Number(searchParams.get('to'))];
+  const from = Number(searchParams.get('from'));
+  const to = Number(searchParams.get('to'));
   if (pathname === '/open') {
     connections = connections.filter((one) => !lost.has(one));
     while (connections.length < to) {

@@ -71,7 +71,8 @@ async function measure(phase: string, containers: Containers): Promise<Measureme
 /** The memory leaves out mapped files, which the containers of a node share and the kernel can reclaim. */
 async function costOf(pids: readonly number[]): Promise<{ readonly memory: number; readonly cpu: number }> {
   const sum = (read: (pid: number) => number): number => pids.reduce((all, pid) => all + read(pid), 0);
-  const [start, before] = [performance.now(), sum(cpuSeconds)];
+  const start = performance.now();
+  const before = sum(cpuSeconds);
   let memory = 0;
   for (let second = 0; second < WINDOW_SECONDS; second++) {
     await delay(1000);

@@ -63,7 +63,7 @@ export const replay: Bench = {
 async function fill(archive: Archive): Promise<void> {
   const same = { writer: 'bench', segment: 1, position: { gtid: '', print: '' } };
   const log = { bytes: LOG.length, marks: [] };
-  for (let [number, previous] = [1, '']; number <= ENTRIES; number += 1)
+  for (let number = 1, previous = ''; number <= ENTRIES; number += 1)
     previous = (await archive.append({ ...same, number, previous, time: number, log }, [LOG]))?.digest ?? '';
 }
 

@@ -28,7 +28,8 @@ function compareWrites(topology: SeveralServers, stock: StartServers): Bench {
   return {
     title: `sustained INSERTs with ${topology}, beside stock MariaDB`,
     async run(progress) {
-      const [own, peer]: [Turn[], Turn[]] = [[], []];
+      const own: Turn[] = [];
+      const peer: Turn[] = [];
       const setups = [
         ['stock', stock, peer],
         ['Holdfast', holdfast(topology), own],
@@ -36,7 +37,8 @@ function compareWrites(topology: SeveralServers, stock: StartServers): Bench {
       for (let round = 0; round < TURNS; round += 1)
         for (const [name, start, turns] of setups)
           for await (const turn of turnsOf(start)) {
-            const [acknowledged, applied] = [format(1e6 / turn.acknowledged), format(1e6 / turn.applied)];
+            const acknowledged = format(1e6 / turn.acknowledged);
+            const applied = format(1e6 / turn.applied);
             progress(
               `${name}, ${turn.clients} clients: ${acknowledged}/s acknowledged, ${applied}/s applied`,
             );

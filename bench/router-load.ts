@@ -41,7 +41,8 @@ export class RouterLoad implements Disposable {
     if (this.#sockets.some(({ destroyed }) => destroyed)) throw new Error('the proxy closed a connection');
     const before = cpuMicroseconds(this.#worker);
     await new Promise<void>((resolve, reject) => {
-      [this.#unsent, this.#unanswered] = [count, count];
+      this.#unsent = count;
+      this.#unanswered = count;
       this.#end = (error) => (error === undefined ? resolve() : reject(error));
       for (const socket of this.#sockets) this.#send(socket);
     });

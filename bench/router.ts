@@ -95,7 +95,8 @@ function bareTime(round: Round): number {
 
 function figure({ name, goal }: Setup, kind: Kind, rounds: readonly Round[]): Measurement {
   const ratios = rounds.map((round) => {
-    const [own = [], bare = []] = [round.get(`${name}.${kind}`), round.get(BARE)];
+    const own = round.get(`${name}.${kind}`) ?? [];
+    const bare = round.get(BARE) ?? [];
     return median(own.map((time, turn) => time / (bare[turn] ?? NaN)));
   });
   return {
@@ -130,7 +131,8 @@ async function startAll(setups: readonly Setup[], resources: AsyncDisposableStac
     resources.adopt(await mkdtemp(join(tmpdir(), 'holdfast-bench-')), (made) =>
       rm(made, { recursive: true, force: true }),
     );
-  const [instances, behind] = [[await freePort(), await freePort()], await newFolder()];
+  const instances = [await freePort(), await freePort()];
+  const behind = await newFolder();
   resources.use(await Haproxy.start(behind, answeringConfig(instances, runtimeSocket(behind))));
   const loads: NamedLoad[] = [];
   for (const { name, start, kinds = KINDS } of setups) {

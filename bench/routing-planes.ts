@@ -39,7 +39,8 @@ export type StartPlane = (spec: PlaneSpec, folder: string, resources: AsyncDispo
 
 /** Returns the proxies that are available on this machine. */
 export function planesHere(searchPath: string): StartPlane[] {
-  const [nginx, envoy] = [findPeer('nginx', searchPath), findPeer('envoy', searchPath)];
+  const nginx = findPeer('nginx', searchPath);
+  const envoy = findPeer('envoy', searchPath);
   return [
     roundRobin,
     owners('table', false),

@@ -125,7 +125,8 @@ async function publishingTimes(): Promise<Measurement[]> {
       whole.push(await publisher.whole());
     }
     const about = `median, ${spread(changed)} changes of one instance; peer: the whole table, ${spread(whole)}`;
-    const [value, peer] = [median(changed), median(whole)];
+    const value = median(changed);
+    const peer = median(whole);
     found.push({ name: `routing.in-force.${size}`, value, unit: 'ms', peer, goal: ACTIVE_GOAL, about });
   }
   return found;

@@ -139,7 +139,8 @@ class Pair implements Disposable {
 
 async function writeCost(): Promise<Measurement[]> {
   using pair = await Pair.start();
-  const [one, two] = [pair.member(0).incarnation, pair.member(1).incarnation];
+  const one = pair.member(0).incarnation;
+  const two = pair.member(1).incarnation;
   await pair.publish({ owner: one, second: undefined });
   const alone = await writeTimes(pair.one);
   await pair.publish({ owner: one, second: two });
@@ -170,7 +171,8 @@ function quantile(sorted: readonly number[], share: number): number {
 
 async function handOverSpeed(): Promise<Measurement[]> {
   using pair = await Pair.start();
-  const [one, two] = [pair.member(0), pair.member(1)];
+  const one = pair.member(0);
+  const two = pair.member(1);
   await pair.publish({ owner: one.incarnation, second: undefined });
   const empty = process.memoryUsage().heapUsed;
   for (let n = 0; n < SESSIONS; n += 1) await pair.one.set(`user-${n}`, VALUE);

@@ -57,7 +57,8 @@ export const settings: Bench = {
         progress(`${side}: ${JSON.stringify(turns[side].at(-1))}`);
       }
     return FIGURES.map(([figure, unit]): Measurement => {
-      const [own, peer] = [turns.holdfast.map((one) => one[figure]), turns.mariadb.map((one) => one[figure])];
+      const own = turns.holdfast.map((one) => one[figure]);
+      const peer = turns.mariadb.map((one) => one[figure]);
       const about = `${spread(own)}; the peer has MariaDB's redo log and I/O capacity, ${spread(peer)}`;
       return { name: `settings.${figure}`, value: median(own), unit, peer: median(peer), about };
     });

@@ -12,7 +12,8 @@ import type { Bench } from './bench.ts';
 import type { Measurement } from './measurement.ts';
 
 const LATENCY_MS = 50;
-const [RATE, SECONDS] = [1_000, 40];
+const RATE = 1_000;
+const SECONDS = 40;
 const MEGABYTES = (process.env['SITE_MEGABYTES'] ?? '200,2000').split(',').map(Number);
 
 export const sites: Bench = {
@@ -114,10 +115,12 @@ async function writeUntilLost(
   primary: AppFolder,
   replica: AppFolder,
 ): Promise<Record<'acknowledged' | 'lags', number[]>> {
-  const [acknowledged, lags]: [number[], number[]] = [[], []];
+  const acknowledged: number[] = [];
+  const lags: number[] = [];
   const writers = createPool({ ...connectionOptions(await migratorUrl(primary)), connectionLimit: 16 });
   const reader = await createConnection(connectionOptions(await migratorUrl(replica)));
-  const [began, victims] = [performance.now(), primary.processes()];
+  const began = performance.now();
+  const victims = primary.processes();
   let sent = 0;
   const timer = setInterval(() => {
     while (sent < ((performance.now() - began) * RATE) / 1_000)

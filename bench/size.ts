@@ -83,7 +83,8 @@ function lastInstance(count: number): Measurement {
         table = tableAfterHandoff(table, change, change.slots.slice(0, change.atATime));
   };
   settle(count - 1);
-  const [first, began] = [table?.epoch ?? 0, performance.now()];
+  const first = table?.epoch ?? 0;
+  const began = performance.now();
   settle(count);
   const about = `planning the ${(table?.epoch ?? 0) - first} tables that add the last instance, on a machine`;
   return {

@@ -174,7 +174,8 @@ async function switchoverPause({ app, url }: Side): Promise<number> {
     await connection.query(`SET NAMES utf8mb4, time_zone = '+01:00'`);
     pool.push(connection);
   }
-  let [longest, isOver] = [0, false];
+  let longest = 0;
+  let isOver = false;
   const clients = pool.map(async (connection, index) => {
     await delay((index / pool.length) * POOL.interval);
     for (let isLast = false; !isLast; await delay(POOL.interval)) {
@@ -219,11 +220,13 @@ async function measure(
   const measurements = [await memoryOf(`sql-proxy.${topology}.memory`, pid, paths.own)];
   for (const { name, args, share } of workloads) {
     const times = { peer: [] as number[], own: [] as number[] };
-    const [cpuBefore, run] = [cpuSeconds(pid), [...args, `--time=${SECONDS}`, 'run']];
+    const cpuBefore = cpuSeconds(pid);
+    const run = [...args, `--time=${SECONDS}`, 'run'];
     for (let turn = 0; turn < TURNS; turn += 1)
       for (const side of ['peer', 'own'] as const)
         times[side].push(microsecondsOf(await sysbench(paths[side], run)));
-    const [value, peer] = [median(times.own), median(times.peer)];
+    const value = median(times.own);
+    const peer = median(times.peer);
     const cpu = (value * (cpuSeconds(pid) - cpuBefore)) / (TURNS * SECONDS);
     progress(
       `${topology} ${name}: ${format(peer / value)} of the throughput, with ${format(cpu)} µs of the proxy's CPU each`,
@@ -250,7 +253,8 @@ function microsecondsOf(report: string): number {
 async function memoryOf(name: string, pid: number, url: string): Promise<Measurement> {
   const connections = await Promise.all(Array.from({ length: CONNECTIONS }, () => createConnection(url)));
   await Promise.all(connections.map((connection) => connection.query('SELECT * FROM sbtest1 LIMIT 100')));
-  const [value, resident] = [anonymousMegabytes(pid), residentMegabytes(pid)];
+  const value = anonymousMegabytes(pid);
+  const resident = residentMegabytes(pid);
   await Promise.all(connections.map((connection) => connection.end()));
   return {
     name,

@@ -26,7 +26,8 @@ type Cost = Readonly<Record<'cpu' | 'wall', number>>;
 export const tables: Bench = {
   title: 'comparing, switchover, base backup, restore and rest with ten times the tables',
   async run(progress) {
-    const [usual, large] = [await costsWith(TABLES, progress), await costsWith(FACTOR * TABLES, progress)];
+    const usual = await costsWith(TABLES, progress);
+    const large = await costsWith(FACTOR * TABLES, progress);
     return [...large].map(([name, { cpu, wall }]) => {
       const peer = usual.get(name) ?? { cpu: Number.NaN, wall: Number.NaN };
       return {
@@ -49,7 +50,8 @@ async function costsWith(count: number, progress: (text: string) => void): Promi
   };
   const costs = new Map<string, Cost>();
   const measure = async (name: string, work: () => Promise<unknown>): Promise<void> => {
-    const [before, began] = [cpuOf(app), performance.now()];
+    const before = cpuOf(app);
+    const began = performance.now();
     await work();
     const cost = { cpu: cpuOf(app) - before, wall: (performance.now() - began) / 1_000 };
     costs.set(name, cost);

@@ -12,7 +12,8 @@ export const up: Bench = {
   async run(progress) {
     await using example = await Example.create();
     const cold = await timeUp(example);
-    const [warm, peer]: [number[], number[]] = [[], []];
+    const warm: number[] = [];
+    const peer: number[] = [];
     while (warm.length < TURNS) {
       const script = await scriptOf(example);
       await example.command('down');

@@ -127,7 +127,8 @@ async function secondsOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 async function times(app: AppFolder, peer: () => Promise<unknown>, progress: Progress): Promise<Measurement> {
-  const [own, other]: [number[], number[]] = [[], []];
+  const own: number[] = [];
+  const other: number[] = [];
   for (let turn = 0; turn < TURNS; turn += 1) {
     own.push(await secondsOf(() => holdfast(app)));
     other.push(await secondsOf(peer));
@@ -151,7 +152,9 @@ async function throughput(
     progress(`writes per second: ${[before, during, after].map(format).join(', then ')}`);
     return 100 * (1 - (2 * during) / (before + after));
   };
-  const [own, other, seconds]: [number[], number[], number[]] = [[], [], []];
+  const own: number[] = [];
+  const other: number[] = [];
+  const seconds: number[] = [];
   for (let turn = 0; turn < TURNS; turn += 1) {
     own.push(await lostDuring(async () => seconds.push(await secondsOf(() => holdfast(app)))));
     other.push(await lostDuring(peer));

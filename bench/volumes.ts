@@ -20,7 +20,8 @@ import type { Bench } from './bench.ts';
 import { format, median, type Measurement } from './measurement.ts';
 import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';
 
-const [FOLDERS, FILES_PER_FOLDER] = [1_000, 100];
+const FOLDERS = 1_000;
+const FILES_PER_FOLDER = 100;
 const WRITES = 200;
 /** All values are in ms. `scan` is Holdfast's interval for so many files that it cannot watch. */
 const TIMING = { scan: 25_000, write: 250, patience: 300_000 } as const;

@@ -24,7 +24,8 @@ export const writers: Bench = {
     const primary = (await one.lease()).primary ?? '';
     const measurements: Measurement[] = [];
     for (const [name, rowOf] of Object.entries(WORKLOADS)) {
-      const [ofOne, ofAll]: [Turn[], Turn[]] = [[], []];
+      const ofOne: Turn[] = [];
+      const ofAll: Turn[] = [];
       for (let turn = 0; turn < TURNS; turn += 1) {
         ofOne.push(await measure([one.url(primary)], rowOf));
         ofAll.push(
@@ -40,10 +41,8 @@ export const writers: Bench = {
         ['rate', '/s'],
         ['retries', 'per commit'],
       ] as const) {
-        const [value, peer] = [
-          median(ofAll.map((turn) => turn[key])),
-          median(ofOne.map((turn) => turn[key])),
-        ];
+        const value = median(ofAll.map((turn) => turn[key]));
+        const peer = median(ofOne.map((turn) => turn[key]));
         measurements.push({
           name: `writers.${name}.${key}`,
           value,
@@ -84,7 +83,8 @@ interface Turn {
 
 /** Spreads the clients evenly over the servers. */
 async function measure(urls: readonly string[], rowOf: (client: number) => number): Promise<Turn> {
-  let [commits, retries] = [0, 0];
+  let commits = 0;
+  let retries = 0;
   const begun = performance.now();
   const clients = Array.from({ length: CLIENTS }, async (_, client) => {
     const connection = await createConnection(connectionOptions(urls[client % urls.length] ?? ''));

@@ -1,65 +1,36 @@
+/** Decides whether a file may import something. `exports` in each package.json refuses the rest. */
+import { isBuiltin } from 'node:module';
+import { dirname, join } from 'node:path';
+import { isProductFile, packageNameOf, workspaceOf } from './packages.ts';
+
 /**
- * The direction of imports in `src/`, as rules for the linter. There are no exceptions: code that needs something from
- * a higher layer has to move, or take it as an argument.
+ * @param file relative to the repository
+ * @returns what is wrong with the import, if anything
  */
-import { globSync } from 'node:fs';
-import { dirname, relative } from 'node:path';
-import type { OxlintOverride } from 'oxlint';
-
-/** A folder may import the layers below its own, and not the other folders of its layer. */
-const LAYERS: readonly (readonly string[])[] = [
-  ['cli'],
-  ['daemon', 'dashboard'],
-  ['drill', 'capacity'],
-  ['load'],
-  ['client'],
-  ['controller'],
-  ['platform'],
-  ['release'],
-  ['backup', 'kube', 'ledger', 'migration', 'routing', 'scaling'],
-  ['database', 'session'],
-  ['protocol'],
-  ['app'],
-  ['base'],
-];
-
-/** The code that is specific to each platform. */
-const INTERNALS = {
-  machine: ['platform/machine', 'client/machine', 'controller/machine', 'load/machine'],
-  kubernetes: ['platform/kubernetes', 'client/kubernetes', 'load/kubernetes', 'kube'],
-} as const;
-
-/** Services load the ledger's client, and auditors its proofs, so neither may pull in the database driver. */
-const LEDGER_SDK = ['ledger/client', 'ledger/merkle'];
-const LEDGER_SERVER = ['ledger/sequencer', 'ledger/service', 'ledger/log-reader.ts', 'database'];
-
-/** @param folder a path below `src/`, such as `client/kubernetes/logs` */
-export function forbiddenFor(folder: string): string[] {
-  const [top = '', second] = folder.split('/');
-  const layer = LAYERS.findIndex((names) => names.includes(top));
-  if (layer === -1) throw new Error(`src/${top} has no layer in scripts/import-rules.ts`);
-  const above = LAYERS.slice(0, layer + 1).flat();
-  const platform = top === 'kube' ? 'kubernetes' : second;
-  // The client and the daemons choose a platform. Everywhere else only a folder named after one may know it.
-  const choosesPlatform = top === 'daemon' || (top === 'client' && second === undefined);
-  const internals = Object.entries(INTERNALS).flatMap(([name, paths]) =>
-    choosesPlatform || name === platform ? [] : paths,
-  );
-  const server = LEDGER_SDK.includes(`${top}/${second}`) ? LEDGER_SERVER : [];
-  return [...above.filter((name) => name !== top), ...internals, ...server];
+export function importMistake(file: string, specifier: string): string | undefined {
+  if (isBuiltin(specifier)) return undefined;
+  return specifier.startsWith('.') ? pathMistake(file, specifier) : packageMistake(file, specifier);
 }
 
-/** Returns a rule for each folder, because a pattern matches the relative path as it is written in the import. */
-export function importRules(): OxlintOverride[] {
-  const files = globSync('*/**/*.{ts,tsx}', { cwd: new URL('../src', import.meta.url) });
-  return [...new Set(files.map(dirname))].map((folder) => {
-    const paths = forbiddenFor(folder).map((path) => relative(folder, path));
-    const regex = `^(\\./)?(${paths.map((path) => path.replaceAll('.', '\\.')).join('|')})(/|$)`;
-    const message =
-      'Imports point down the layers in scripts/import-rules.ts, and into a platform only from its own folders.';
-    return {
-      files: [`src/${folder}/*.ts`, `src/${folder}/*.tsx`],
-      rules: { 'no-restricted-imports': ['error', { patterns: [{ regex, message }] }] },
-    };
-  });
+function pathMistake(file: string, specifier: string): string | undefined {
+  const imported = join(dirname(file), specifier);
+  const owner = workspaceOf(imported);
+  if (owner?.folder.startsWith('packages/') && owner !== workspaceOf(file))
+    return `Import ${owner.name} through one of the entry points in its package.json.`;
+  if (isProductFile(file) && !isProductFile(imported)) return 'The program must not import tests or scripts.';
+  return undefined;
+}
+
+function packageMistake(file: string, specifier: string): string | undefined {
+  const workspace = workspaceOf(file);
+  if (workspace === undefined) return undefined;
+  const name = packageNameOf(specifier);
+  const manifest = `${workspace.folder}/package.json`;
+  if (!isProductFile(file)) {
+    const declared = [...workspace.dependencies, ...workspace.devDependencies];
+    return declared.includes(name) ? undefined : `Add ${name} to devDependencies in ${manifest}.`;
+  }
+  if (/^@holdfast\/(.*\/)?testing(\/|$)/.test(specifier))
+    return 'The program must not import what is there for tests.';
+  return workspace.dependencies.includes(name) ? undefined : `Add ${name} to dependencies in ${manifest}.`;
 }

@@ -34,7 +34,8 @@ const PROGRAMS = {
 /** Lets the kernel run arm64 programs until it is disposed, unless it already does. */
 async function emulate(folder: string): Promise<AsyncDisposable> {
   const resources = new AsyncDisposableStack();
-  const [qemu, binfmt] = [await cachedProgram('qemu'), join(folder, 'binfmt')];
+  const qemu = await cachedProgram('qemu');
+  const binfmt = join(folder, 'binfmt');
   const run = async (...command: string[]) =>
     void succeeded(await runProgram(command, { cwd: folder, env: process.env }));
   await mkdir(binfmt);

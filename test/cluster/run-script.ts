@@ -31,7 +31,8 @@ export async function runScript(
 ): Promise<string> {
   const child = spawn(program, args, { env: options.env, stdio: 'pipe' });
   const timer = setTimeout(() => child.kill('SIGKILL'), options.timeoutMs);
-  const [output, errors]: [string[], string[]] = [[], []];
+  const output: string[] = [];
+  const errors: string[] = [];
   child.stdout.setEncoding('utf8').on('data', (text: string) => output.push(text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => errors.push(text));
   // A program that ends without reading its input is judged by its exit code.

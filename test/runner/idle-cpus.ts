@@ -18,7 +18,8 @@ export async function untilIdle(signal: AbortSignal): Promise<void> {
 }
 
 function times(): { idle: number; all: number } {
-  let [idle, all] = [0, 0];
+  let idle = 0;
+  let all = 0;
   for (const { times: one } of cpus()) {
     idle += one.idle;
     all += one.idle + one.user + one.nice + one.sys + one.irq;

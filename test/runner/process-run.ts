@@ -21,7 +21,9 @@ const TIMEOUT = { test: 1_200_000, soak: 8 * 3_600_000 };
 /** Rejects when the signal aborts; the process has ended then. */
 export async function runJob(job: Job, env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Outcome> {
   const folder = await mkdtemp(join(tmpdir(), 'hf-'));
-  const [own, logs, output] = [join(folder, 'own'), join(folder, 'logs'), join(folder, 'output')];
+  const own = join(folder, 'own');
+  const logs = join(folder, 'logs');
+  const output = join(folder, 'output');
   const started = performance.now();
   try {
     // Some tests run as another user.

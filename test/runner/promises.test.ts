@@ -88,7 +88,8 @@ test('each guarantee names its tests in the column of the run that has them', ()
 });
 
 test('a missing column, a test in the wrong column and a false introduction are caught', () => {
-  const [short, long] = ['`runner/lanes`', '`cluster/cluster.soak`'];
+  const short = '`runner/lanes`';
+  const long = '`cluster/cluster.soak`';
   for (const [markdown, mistake] of [
     [`| A | ${short} |`, /has 2 columns/],
     [`| A | ${long} | |`, /npm test does not run/],

@@ -60,7 +60,8 @@ test('a restore that has to replay a dependent statement says so, and the points
     1,
     /Until the next base backup has finished.* the table orders/,
   );
-  const [tokens, within] = [await tokensIn(app), await mark(app)];
+  const tokens = await tokensIn(app);
+  const within = await mark(app);
   await write(app, 'INSERT INTO other VALUES (1)', 'ALTER TABLE other ADD chance DOUBLE DEFAULT RAND()');
   hold[Symbol.dispose]();
   await untilExact(app);

@@ -201,7 +201,8 @@ for (const [what, part, problem] of [
     await start(app);
     await order(app, 1);
     await must(app, 'down');
-    const [copy, { root }] = [join(app.path, '../copy'), app.state];
+    const copy = join(app.path, '../copy');
+    const { root } = app.state;
     const parts =
       part === '.' ? ['database', 'database-record.json', 'backup'] : ['database', 'database-record.json'];
     for (const name of parts)

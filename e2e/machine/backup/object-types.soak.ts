@@ -95,11 +95,9 @@ describe('a database with every kind of object', () => {
 
   it('is restored with the same rows and query results, and reports a prepared transaction', async () => {
     await write(app, 'INSERT INTO `linked, aria` VALUES (1)');
-    const [dump, answers, outside] = [
-      await dumpOf(app),
-      await answersOf(await migratorUrl(app), SETS),
-      await readdir(folder, { recursive: true }),
-    ];
+    const dump = await dumpOf(app);
+    const answers = await answersOf(await migratorUrl(app), SETS);
+    const outside = await readdir(folder, { recursive: true });
     await must(app, 'backup', 'list');
     await loseMachine(app);
     const said = await must(app, 'restore', '--from', '../backups', '--yes');

@@ -78,7 +78,8 @@ for (const database of DATABASES)
     await client[Symbol.asyncDispose]();
     if (!isSingle) await untilRedundant(app);
     await untilBackup(app);
-    const [live, end] = [await rowsOf(app), Date.now()];
+    const live = await rowsOf(app);
+    const end = Date.now();
     const acknowledged = client.writes.filter(({ gtid }) => gtid !== undefined);
     const { windows } = await json<{ windows: unknown[] }>(app, 'backup', 'list');
     assert.equal(windows.length, 1, JSON.stringify(windows));
@@ -125,7 +126,8 @@ test('a write that a failover discards is in the archive of a naive archiver, an
     encrypt: [],
   };
   using real = machineInstallation(app.state, settings, { PATH: process.env['PATH'] });
-  const [data, over] = [dataOf(app, id), new AbortController()];
+  const data = dataOf(app, id);
+  const over = new AbortController();
   let seen = '';
   const servers = async (): Promise<BackupServer[]> =>
     (await real.servers())
@@ -139,7 +141,12 @@ test('a write that a failover discards is in the archive of a naive archiver, an
   };
   const service = new BackupService(installation, () => undefined);
   const running = service.run(over.signal);
-  await using _ = { [Symbol.asyncDispose]: () => (over.abort(), running) };
+  await using _ = {
+    [Symbol.asyncDispose]: () => {
+      over.abort();
+      return running;
+    },
+  };
   await until(
     () => JSON.stringify(service.status()),
     () => service.status().state === 'ready',
@@ -147,7 +154,8 @@ test('a write that a failover discards is in the archive of a naive archiver, an
 
   await using client = new NumberedWrites(app);
   await client.goOn();
-  const [primary, replica] = [await pidsOf(app, 'primary'), await pidsOf(app, 'replica')];
+  const primary = await pidsOf(app, 'primary');
+  const replica = await pidsOf(app, 'replica');
   for (const pid of replica) process.kill(pid, 'SIGSTOP');
   const isWaiting = (): boolean => {
     const { id: last, sentAt, gtid } = client.writes.at(-1) ?? assert.fail();

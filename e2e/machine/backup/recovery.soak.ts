@@ -162,7 +162,8 @@ test('the data comes back without the key, the secrets once it is found, and the
   await untilBackup(app);
   await must(app, 'backup', 'verify');
   await order(app, 1);
-  const [interim, time] = [await greetingOf(app), await mark(app)];
+  const interim = await greetingOf(app);
+  const time = await mark(app);
   await must(app, 'restore', '--secrets', ...WITH_KEY, '--yes');
   assert.deepEqual([await greetingOf(app), await idsIn(app)], [original, '1']);
   await mark(app);

@@ -110,7 +110,8 @@ describe('an application with backups in S3', () => {
   });
 
   it('restores in place, names the lost receipts, and keeps erased payloads erased', async () => {
-    const [pid, origin] = [app.pids()['web-1'], await originOf(app)];
+    const pid = app.pids()['web-1'];
+    const origin = await originOf(app);
     const said = await must(app, 'restore', '--before', 'V2', '--yes');
     undo = /To undo this: holdfast (.*)/.exec(said)?.[1]?.split(' ') ?? [];
     assert.equal(await idsIn(app), '1,2');
@@ -188,7 +189,8 @@ describe('an application with backups in S3', () => {
   );
 
   soak('is restored with one command after its machine is lost', async () => {
-    const [greeting, key] = [await greetingOf(app), await signingKeyOf(app)];
+    const greeting = await greetingOf(app);
+    const key = await signingKeyOf(app);
     await loseMachine(app);
     const from = ['restore', '--from', `s3://${BUCKET}/shop`];
     assertRefused(

@@ -172,8 +172,13 @@ test('a restore that is killed changes nothing, and retention waits for one that
   }
   rmSync(join(s3.folder, 'shop/hold'), { recursive: true });
 
-  const [reading, mayGoOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  s3.onRequest = (line) => (/^GET .*mbstream/.test(line) ? (reading.resolve(), mayGoOn.promise) : undefined);
+  const reading = Promise.withResolvers<void>();
+  const mayGoOn = Promise.withResolvers<void>();
+  s3.onRequest = (line) => {
+    if (!/^GET .*mbstream/.test(line)) return undefined;
+    reading.resolve();
+    return mayGoOn.promise;
+  };
   const recovering = recover(app, time, 'held');
   await reading.promise;
   const checks = (): number => s3.requests.filter((line) => line.includes('hold%2F')).length;
@@ -219,7 +224,8 @@ test('large transactions, tables without keys, other engines, routines and event
       ...['orders', 'bare', 'plain'].map((table) => write(app, `CHECKSUM TABLE ${table}`)),
       write(app, 'SELECT twice(2), STATUS FROM information_schema.EVENTS'),
     ]);
-  const [expected, time] = [await state(), await mark(app)];
+  const expected = await state();
+  const time = await mark(app);
   await write(app, 'SET timestamp = 1000', 'DELETE FROM orders');
   await must(app, 'restore', '--to', time, '--yes');
   await idsIn(app, 'orders WHERE id < 3');

@@ -28,7 +28,8 @@ const VERIFY_MS = 240_000;
 
 /** Runs each statement again and again on a connection of its own. Disposing throws what has failed. */
 async function keepRunning(app: AppFolder, statements: readonly string[]): Promise<AsyncDisposable> {
-  const [url, over] = [await migratorUrl(app), new AbortController()];
+  const url = await migratorUrl(app);
+  const over = new AbortController();
   const running = statements.map(async (sql) => {
     const connection = await createConnection(connectionOptions(url));
     try {
@@ -39,7 +40,12 @@ async function keepRunning(app: AppFolder, statements: readonly string[]): Promi
   });
   const all = Promise.all(running);
   all.catch(() => undefined);
-  return { [Symbol.asyncDispose]: () => (over.abort(), all.then(() => undefined)) };
+  return {
+    [Symbol.asyncDispose]: () => {
+      over.abort();
+      return all.then(() => undefined);
+    },
+  };
 }
 
 /** Changes every server alike, so that only the archive differs. */

@@ -177,7 +177,8 @@ test('a view that was already broken does not keep a failed switch from being un
 
 test('Ctrl-C or a lost connection leaves the old data, and no event or migration runs meanwhile', async () => {
   for (const fault of ['interrupt', 'disconnect']) {
-    const [source, interrupt] = [new PassThrough(), new AbortController()];
+    const source = new PassThrough();
+    const interrupt = new AbortController();
     const failed = assert.rejects(load(source, { signal: interrupt.signal }), {
       name: 'OperationError',
       message: /unchanged/,

@@ -84,10 +84,8 @@ for (const topology of TOPOLOGIES)
     await write(app, WORK_TABLE);
     const url = (await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL')).stdout.trim();
     const stopFile = join(built.path, `${topology}.stop`);
-    const [began, running] = [
-      performance.now(),
-      drivers.map((driver) => new RunningDriver(driver, url, RATE, stopFile)),
-    ];
+    const began = performance.now();
+    const running = drivers.map((driver) => new RunningDriver(driver, url, RATE, stopFile));
     const settle = async (): Promise<void> => {
       if (topology !== 'single') await untilRedundant(app);
       else await until('the server is ready', async () => (await membersOf(app))[0]?.state === 'ready');

@@ -11,7 +11,8 @@ import { eventually } from '@holdfast/router/testing/haproxy';
 import { exampleApp } from './example-app.ts';
 import { logIn } from './session-load.ts';
 
-const [alice, bob] = ['alice@example.org', 'bob@example.org'];
+const alice = 'alice@example.org';
+const bob = 'bob@example.org';
 const PASSWORD = 'holdfast';
 
 interface Explained {

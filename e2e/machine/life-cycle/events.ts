@@ -56,7 +56,8 @@ async function goBack(
   meanwhile: () => Promise<unknown>,
   line: (time: string) => string,
 ): Promise<void> {
-  const [time, data] = [await owner.untilArchived(), structuredClone(owner.model.data)];
+  const time = await owner.untilArchived();
+  const data = structuredClone(owner.model.data);
   await meanwhile();
   await owner.untilArchived();
   await owner.advised(line(time));

@@ -77,7 +77,8 @@ function unusedKeys(applications: readonly Application[]): string[] {
   const schema = appJsonSchema();
   const top = keysOf(schema).filter((key) => files.every((file) => !(key in file)));
   const inner = ['services', 'router', 'database', 'migrations', 'backup'].flatMap((name) => {
-    const [section, isMap] = [valueAt(schema, 'properties', name), name === 'services'];
+    const section = valueAt(schema, 'properties', name);
+    const isMap = name === 'services';
     const keys = keysOf(isMap ? valueAt(section, 'additionalProperties') : section);
     assert.notDeepEqual(keys, [], name);
     const parents = isMap

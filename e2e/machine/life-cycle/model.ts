@@ -62,6 +62,7 @@ export class Model {
         mail: this.mail,
       },
     );
-    [this.data.rows, this.#token] = [found, token];
+    this.data.rows = found;
+    this.#token = token;
   }
 }

@@ -31,7 +31,10 @@ export class Owner {
   #payments = 0;
 
   private constructor(application: Application, place: Place, model = new Model(), history: string[] = []) {
-    [this.application, this.place, this.model, this.history] = [application, place, model, history];
+    this.application = application;
+    this.place = place;
+    this.model = model;
+    this.history = history;
     this.release = {
       version: '1',
       topology: application.topology,

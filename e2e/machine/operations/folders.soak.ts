@@ -56,7 +56,8 @@ test('an application that is copied and moved while it runs keeps running, and i
     return (await connection.query('SELECT n FROM entry ORDER BY n'))[0];
   };
   assert.deepEqual(await entries(app, 'INSERT INTO entry VALUES (1)'), [{ n: 1 }]);
-  const [port, before] = [await app.routerPort(), app.pids()];
+  const port = await app.routerPort();
+  const before = app.pids();
   await app.write('.holdfast/ledger/orders.checkpoint', 'app/orders\n');
   const isSocket = (path: string): boolean => path.startsWith(app.state.sockets);
   await cp(app.path, copy.path, { recursive: true, filter: (path) => !isSocket(path) });

@@ -38,7 +38,8 @@ database: { topology: galera, writers: ${writers}, memory: 32Mi }
       'CREATE TABLE written (id SERIAL PRIMARY KEY)',
       'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO written VALUES ()',
     );
-    const [members, url] = [await membersOf(app), new URL(await urlOf(app, 'web'))];
+    const members = await membersOf(app);
+    const url = new URL(await urlOf(app, 'web'));
     let acknowledged = 0;
     // These clients bypass the proxies, which `down` stops first.
     const writing = members

@@ -52,7 +52,8 @@ test('a Galera cluster keeps its writes when its writer stops, and when all serv
 
   await writeFile(join(app.path, 'holdfast.yaml'), file('galera'));
   await app.must('up');
-  const [writes, reads] = [await urlOf(app), await urlOf(app, 'migrator', '--read')];
+  const writes = await urlOf(app);
+  const reads = await urlOf(app, 'migrator', '--read');
   await eventually('all servers have a part in it', async () => {
     const { members = [] } = (await app.status()).database;
     return members.every(({ state }) => state === 'ready');

@@ -60,7 +60,8 @@ export async function untilWell(app: AppFolder, expected: Iterable<MachineProces
   const names = [...expected];
   await until('all is well', WITHIN, async () => {
     if ((await app.run(['status'])).code !== 0) return false;
-    const [{ url, database, backup }, running] = [await app.status(), await runningProcesses(app)];
+    const { url, database, backup } = await app.status();
+    const running = await runningProcesses(app);
     const isSettled =
       (database.members ?? []).every(({ state }) => state === 'ready') && backup?.state !== 'starting';
     if (!isSettled || !names.every((name) => running.has(name))) return false;

@@ -73,10 +73,8 @@ for (const from of ['10.11', '11.4'] as const)
     await readAll(app, "CREATE USER reporter IDENTIFIED BY 'secret'");
     const owned = `SELECT GROUP_CONCAT(User, Host ORDER BY User, Host),
       (SELECT GROUP_CONCAT(name ORDER BY name) FROM mysql.proc WHERE db <> 'sys' AND definer LIKE 'holdfast%') FROM mysql.global_priv`;
-    const [before, [collation]] = [
-      await readAll(app, owned),
-      await readAll(app, COLLATION.replace('child', 'parent')),
-    ];
+    const before = await readAll(app, owned);
+    const [collation] = await readAll(app, COLLATION.replace('child', 'parent'));
     if (from === '10.11') {
       await installed.install('11.4');
       await allow(app, '11.4');
@@ -118,7 +116,8 @@ test('a database that was created on 11.8 has the default collation of that seri
 /** Kills a member, which stays down until the next `up`. */
 async function kill(app: AppFolder, id: string): Promise<void> {
   await app.killController();
-  const [count, agent] = [serverPids(app).length, app.pids()[id]];
+  const count = serverPids(app).length;
+  const agent = app.pids()[id];
   assert.ok(agent !== undefined);
   killNow(agent);
   await until(`${id} has stopped`, () => serverPids(app).length < count);
@@ -194,7 +193,8 @@ test('data is converted to an untested series only once the file names it', asyn
   await using installed = await InstalledMariadb.create('10.11');
   await using app = await started('replication', installed);
   await app.must('up', '--detach');
-  const [before, ids] = [serverPids(app), (await membersOf(app)).map(({ id }) => id)];
+  const before = serverPids(app);
+  const ids = (await membersOf(app)).map(({ id }) => id);
   for (const name of ['mariadbd', 'mariadb-upgrade'])
     await installed.script(
       name,

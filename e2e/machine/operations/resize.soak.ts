@@ -72,7 +72,8 @@ for (const [topology, from, to] of [
     });
     assert.partialDeepStrictEqual(app.pids(), before, 'nothing has restarted');
     if (topology === 'galera') {
-      const [fourth, fifth] = [cloneAndStart(app, 'database-4'), cloneAndStart(app, 'database-5')];
+      const fourth = cloneAndStart(app, 'database-4');
+      const fifth = cloneAndStart(app, 'database-5');
       assert.ok(fourth[1] < fifth[0] || fifth[1] < fourth[0], `${fourth.join()} overlaps ${fifth.join()}`);
     }
 

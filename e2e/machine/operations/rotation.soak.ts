@@ -78,7 +78,8 @@ for (const [what, database] of [
       return members.every(({ state }) => state === 'ready') && (!areSeveral || (await isSafe(app)));
     };
     await eventually('all servers are there', areWell);
-    const [url, before] = [await urlOf(app), await secretsOf(app)];
+    const url = await urlOf(app);
+    const before = await secretsOf(app);
     await query(url, 'CREATE TABLE visit (id INT AUTO_INCREMENT PRIMARY KEY)');
 
     const over = new AbortController();

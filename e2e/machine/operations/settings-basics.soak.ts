@@ -23,7 +23,8 @@ test('a single server follows its settings, and restarts only for one that needs
     return app.run(['up', ...flags]);
   };
   await app.must('up', '--detach');
-  const [pids, web] = [serverPids(app), app.pids()['web-1']];
+  const pids = serverPids(app);
+  const web = app.pids()['web-1'];
 
   await t.test('a value of 20 MB can be stored', async () => {
     await write(app, 'CREATE TABLE "files" (id INT PRIMARY KEY, body LONGBLOB)');

@@ -41,7 +41,8 @@ ledger: { store: database }
   await write(app, "INSERT INTO files VALUES (1, REPEAT('x', 20000000))");
   await untilAll(app, 'SELECT LENGTH(body), @@time_zone FROM files', '20000000 Asia/Tokyo');
 
-  const [servers, processes] = [serverPids(app), app.pids()];
+  const servers = serverPids(app);
+  const processes = app.pids();
   assert.doesNotMatch(await up(`${DEMANDING}, max_connections: 99`), /yet to restart/);
   assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['99', '99', '99']);
   await up(DEMANDING);

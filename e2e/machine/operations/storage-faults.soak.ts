@@ -85,7 +85,8 @@ test('members become a single server, unless the first one is empty', async () =
   await hasStandby(app);
   await query(await urlOf(app), 'INSERT INTO entry VALUES (1)');
   await app.must('down');
-  const [data, aside] = [join(app.state.database, 'data'), join(app.path, 'aside')];
+  const data = join(app.state.database, 'data');
+  const aside = join(app.path, 'aside');
   execFileSync('mv', [data, aside]);
   await app.edit('replication', 'single');
   await assertRefused(app, 'is empty');

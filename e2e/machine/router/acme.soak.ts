@@ -98,7 +98,8 @@ test('certificates are renewed under load without a dropped connection, and a fa
 });
 
 test('a challenge that does not reach the router is reported, and the next up tries again', async () => {
-  const [httpPort, wrongPort] = [await freePort(), await freePort()];
+  const httpPort = await freePort();
+  const wrongPort = await freePort();
   await using pebble = await startPebble({ httpPort, seconds: 86_400 });
   await using app = await blog(pebble, wrongPort);
   const { stderr } = await app.must('up', '--detach');

@@ -27,7 +27,8 @@ test('users stay on their instance through new routes and a smaller buffer', asy
   await callAll(port, USERS);
   // Half of the users now stay with the first instance by their sticky sessions alone.
   await app.must('scale', 'counter=2');
-  const [pids, folder] = [app.pids(), join(app.path, '.holdfast', 'routing')];
+  const pids = app.pids();
+  const folder = join(app.path, '.holdfast', 'routing');
   const upKeepsSessions = async (expected: number): Promise<string> => {
     await app.must('up', '--detach');
     assert.deepEqual(app.pids(), pids);

@@ -65,7 +65,7 @@ for (const topology of ['replication', 'galera']) {
     const statements = new RandomStatements(randomFrom(SEED));
     for (const { sql } of statements.first()) await write(app, sql);
     for (let round = 0; round < ROUNDS; round += 1) {
-      for (let [drawn, accepted] = [0, 0]; accepted < CHANGES_EACH_ROUND; drawn += 1) {
+      for (let drawn = 0, accepted = 0; accepted < CHANGES_EACH_ROUND; drawn += 1) {
         assert.ok(drawn < MOST_DRAWS, `only ${accepted} changes were accepted`);
         const change = statements.change();
         const writes = Array.from({ length: WRITES_EACH_CHANGE }, () => statements.write());

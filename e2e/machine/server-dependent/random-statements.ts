@@ -135,7 +135,8 @@ export class RandomStatements {
   }
 
   #add(table: string): string {
-    const [column, type] = [this.#name('c'), this.#random.pick(Object.keys(TYPES))];
+    const column = this.#name('c');
+    const type = this.#random.pick(Object.keys(TYPES));
     this.#columns(table).set(column, type);
     return `ADD ${column} ${type} DEFAULT (${TYPES[type]})`;
   }

@@ -36,7 +36,8 @@ async function ownCgroups(name: string): Promise<string[]> {
 
 /** Disposing shuts it down in order. The units that are enabled outlast that. */
 async function boot(app: AppFolder): Promise<Booted> {
-  const [packages, units] = [await cachedProgram('nspawn'), join(app.path, '../units')];
+  const packages = await cachedProgram('nspawn');
+  const units = join(app.path, '../units');
   await mkdir(units, { recursive: true });
   const binds = [
     `--bind=${dirname(app.path)}`,

@@ -63,7 +63,8 @@ describe('a replica site with read access only', () => {
 
   before(async () => {
     s3 = resources.use(await S3Server.start());
-    [east, west] = [await siteWith(s3.env), await siteWith(await s3.addReader())];
+    east = await siteWith(s3.env);
+    west = await siteWith(await s3.addReader());
     await startPrimary(east, west);
     await must(west, ...FOLLOW);
   });

@@ -5,7 +5,8 @@ import { createPool, type RowDataPacket } from 'mysql2/promise';
 import { Ledger } from '@holdfast/ledger/client';
 
 const { DATABASE_URL = '', HOLDFAST_VOLUME_FILES: folder = '', TOKEN, MAIL, PORT, HOST } = process.env;
-const [database, ledger] = [createPool(DATABASE_URL), new Ledger()];
+const database = createPool(DATABASE_URL);
+const ledger = new Ledger();
 
 async function entries(from = 1): ReturnType<Ledger['read']> {
   const page = await ledger.read('orders', from);

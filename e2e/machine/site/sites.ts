@@ -106,7 +106,7 @@ export class Orders implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    for (let [id, last] = [1, performance.now()]; !this.#isOver; id += 1) {
+    for (let id = 1, last = performance.now(); !this.#isOver; id += 1) {
       const response = await fetch(`${this.#url}order/${id}`, {
         method: 'POST',
         signal: AbortSignal.timeout(3_000),
@@ -114,7 +114,8 @@ export class Orders implements AsyncDisposable {
       await response?.body?.cancel();
       if (response?.ok === true) {
         this.acknowledged.push(id);
-        [this.#pause, last] = [Math.max(this.#pause, performance.now() - last), performance.now()];
+        this.#pause = Math.max(this.#pause, performance.now() - last);
+        last = performance.now();
       }
       await delay(200);
     }

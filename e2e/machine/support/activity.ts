@@ -66,7 +66,10 @@ async function untilRanked(shop: Shop, isWanted: (query: RankedQuery) => boolean
   let found: QueryRanking | undefined;
   await until(
     () => JSON.stringify(found),
-    async () => (await browse(shop), (found = await ranking(shop)).queries.some(isWanted)),
+    async () => {
+      await browse(shop);
+      return (found = await ranking(shop)).queries.some(isWanted);
+    },
   );
   return found ?? assert.fail();
 }

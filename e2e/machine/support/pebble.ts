@@ -46,13 +46,14 @@ export async function startPebble({
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-pebble-'));
   starting.defer(() => rm(folder, { recursive: true, force: true }));
   const at = async (): Promise<string> => `${HOST}:${await freePort()}`;
-  const [api, management, dns, dnsManagement] = [await at(), await at(), await at(), await at()];
+  const api = await at();
+  const management = await at();
+  const dns = await at();
+  const dnsManagement = await at();
   const own = await makeCertificate('pebble', { names: `IP:${HOST}` });
-  const [trustFile, pem, config] = [
-    join(folder, 'trust.pem'),
-    join(folder, 'own.pem'),
-    join(folder, 'config'),
-  ];
+  const trustFile = join(folder, 'trust.pem');
+  const pem = join(folder, 'own.pem');
+  const config = join(folder, 'config');
   await writeFile(pem, own.pem);
   const addresses = { listenAddress: api, managementListenAddress: management, httpPort };
   const pebble = { ...addresses, certificate: pem, privateKey: pem, certificateValidityPeriod: seconds };

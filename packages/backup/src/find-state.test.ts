@@ -16,7 +16,8 @@ async function find(
   { own = 'first', at, ...query }: StateQuery & { readonly own?: string; readonly at?: number } = {},
 ): Promise<{ state: ApplicationState | null; value: string | undefined; warnings: string[]; reads: number }> {
   const names = stored.map((_, index) => String(index).padStart(4, '0'));
-  const [warnings, all] = [[] as string[], [identityOf(own), ...(query.named ?? [])]];
+  const warnings = [] as string[];
+  const all = [identityOf(own), ...(query.named ?? [])];
   let reads = 0;
   const read = async (name: string, identities: readonly string[] = all): Promise<ApplicationState> => {
     const one = stored[Number(name)] ?? 'damaged';

@@ -97,7 +97,7 @@ async function* attempts(
       },
     );
   // The first one nearly always opens, so it is read alone.
-  for (let [start, end] = [0, 1]; start < names.length; [start, end] = [end, end + READS_AT_ONCE])
+  for (let start = 0, end = 1; start < names.length; start = end, end += READS_AT_ONCE)
     for (const one of await Promise.all(names.slice(start, end).map(attempt))) {
       if (!passesOtherKeys && 'error' in one && one.error instanceof WrongKey) return;
       yield one;

@@ -12,7 +12,8 @@ export function restorableSentence(status: BackupStatus, now?: number): string {
 
 /** Rounds the ends of the window inwards, so that they can be given to `restore`. */
 export function restorableTimes(from: number, until: number): readonly [number, number] {
-  const [first, last] = [Math.ceil(from / 1_000) * 1_000, Math.floor(until / 1_000) * 1_000];
+  const first = Math.ceil(from / 1_000) * 1_000;
+  const last = Math.floor(until / 1_000) * 1_000;
   return first <= last ? [first, last] : [from, until];
 }
 

@@ -117,7 +117,8 @@ test('a lost agent is replaced within the same pass, and a working one survives 
 });
 
 test('a watch spares the scans of a quiet volume, but not where it could miss a write', async (t) => {
-  const [bench, outside] = [new Bench(), new Bench()];
+  const bench = new Bench();
+  const outside = new Bench();
   bench.write('deep/er/a', 'old');
   await using following = follow(bench);
   const scansUntil = async (content: string): Promise<number> => {
@@ -208,7 +209,8 @@ test('damage after the target blocks no restore, and the plan says what may be m
   const first = await bench.snapshot();
   const target = bench.now();
   bench.write('a', 'newer');
-  const [second, third] = [await bench.snapshot(), await bench.snapshot()];
+  const second = await bench.snapshot();
+  const third = await bench.snapshot();
   bench.store.objects.set(snapshotName(second), Buffer.from('damaged'));
   bench.store.objects.delete(chunkName(third.listing[0]?.chunk ?? ''));
   const { restored } = await planVolumes(bench.archive, target, bench.work);
@@ -231,7 +233,8 @@ test('a restore from a store that refuses writes keeps the replaced files, and s
 
 test('retention leaves a chunk alone that a snapshot in progress has found in the archive', async () => {
   const intactAfter = async (isTold: boolean): Promise<unknown> => {
-    const [bench, sweep] = [new Bench(), new Sweep()];
+    const bench = new Bench();
+    const sweep = new Sweep();
     await using following = follow(bench, isTold ? sweep : undefined);
     for (const content of ['comes back', 'meanwhile']) {
       bench.write('a', content);
@@ -286,7 +289,8 @@ soak('that holds at every request', async () => {
 function changeAtRandom(bench: Bench, pick: <Item>(items: readonly Item[]) => Item): void {
   const tops = ['a', 'b', 'c'].flatMap((prefix) => [prefix, endOfPiece(prefix)]);
   const anyPath = (): string => pick(tops) + pick(['', '', '/x', '/y', '/x/z']);
-  const [path, other] = [anyPath(), join(bench.folder, anyPath())];
+  const path = anyPath();
+  const other = join(bench.folder, anyPath());
   const file = join(bench.folder, path);
   const change = pick([
     () => bench.write(path, pick(['1', '2', '3'])),
@@ -307,7 +311,9 @@ soak(
   'the last snapshot catches up with any changes, among failing requests, restarts and retention',
   async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
-      const [bench, random, sweeps] = [new Bench(), seededRandom(seed), [] as Sweep[]];
+      const bench = new Bench();
+      const random = seededRandom(seed);
+      const sweeps = [] as Sweep[];
       const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
       const reported = { use: (id: string) => sweeps.at(-1)?.use(id) } as Sweep;
       let following = follow(bench, reported);
@@ -345,7 +351,8 @@ soak(
 );
 
 test('the backup process says how recent the files are, and keeps only a volume in use open', async (t) => {
-  let [open, unused] = [0, [] as string[]];
+  let open = 0;
+  let unused = [] as string[];
   const bench = new Bench((files) => {
     open += 1;
     return Promise.resolve(Object.assign(files, { [Symbol.asyncDispose]: async () => void (open -= 1) }));
@@ -365,7 +372,8 @@ test('the backup process says how recent the files are, and keeps only a volume 
     pollUntil(isSo, { interval: 10, signal: t.signal });
   await until(() => keeper.facts?.lastRound === time);
   assert.deepEqual([open, keeper.facts?.dueAt], [1, time + 60_000]);
-  [bench.store.requests.length, unused] = [0, ['files']];
+  bench.store.requests.length = 0;
+  unused = ['files'];
   for (const _ of ['learns that it is unused', 'closes it']) {
     time += 10_000;
     await until(() => keeper.facts?.lastRound === time);

@@ -37,7 +37,8 @@ export class S3Server implements AsyncDisposable {
   static async start(host = '127.0.0.1'): Promise<S3Server> {
     const server = new S3Server();
     const { AWS_ACCESS_KEY_ID: ROOT_ACCESS_KEY, AWS_SECRET_ACCESS_KEY: ROOT_SECRET_KEY } = server.env;
-    const [own, port] = [await freePort(), await freePort()];
+    const own = await freePort();
+    const port = await freePort();
     server.#root = await mkdtemp(join(tmpdir(), 'holdfast-s3-'));
     await mkdir(server.folder);
     const args = ['--port', `127.0.0.1:${own}`, '--quiet', '--iam-dir', server.#root, 'posix', server.#root];
@@ -45,7 +46,8 @@ export class S3Server implements AsyncDisposable {
       env: { PATH: process.env['PATH'], ROOT_ACCESS_KEY, ROOT_SECRET_KEY },
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    [server.directEndpoint, server.endpoint] = [`http://127.0.0.1:${own}`, `http://${host}:${port}`];
+    server.directEndpoint = `http://127.0.0.1:${own}`;
+    server.endpoint = `http://${host}:${port}`;
     await once(server.#proxy.listen(port, host), 'listening');
     await until('versitygw responds', () => fetch(server.directEndpoint).then(Boolean, () => false));
     return server;

@@ -72,7 +72,8 @@ for (const [how, reach] of [
     it('is restored exactly, whatever its names, and that can be undone', async () => {
       const bench = new Bench(reach);
       writeOddFiles(bench);
-      const [before, snapshot] = [described(bench.folder), await bench.snapshot()];
+      const before = described(bench.folder);
+      const snapshot = await bench.snapshot();
       for (const name of bench.names().filter((one) => one !== 'large'))
         await removeTree(Buffer.from(join(bench.folder, name)));
       bench.write('outside/new', 'a folder where a link was');
@@ -91,7 +92,8 @@ for (const [how, reach] of [
       const snapshot = await bench.snapshot();
       bench.write('a', 'new');
       bench.write('b', 'new');
-      const [before, [a = '', b = '']] = [described(bench.folder), bench.chunks()];
+      const before = described(bench.folder);
+      const [a = '', b = ''] = bench.chunks();
       bench.store.objects.set(a, bench.store.objects.get(b) ?? assert.fail());
       await assert.rejects(
         bench.restore(snapshot),
@@ -171,7 +173,8 @@ test('the backup process takes a snapshot when it starts, and at each tick of th
 });
 
 test('a link that replaces a folder during a snapshot is not followed', async () => {
-  const [bench, other] = [new Bench(), new Bench()];
+  const bench = new Bench();
+  const other = new Bench();
   other.write('file', 'outside');
   fs.symlinkSync(other.folder, join(bench.folder, 'folder'));
   assert.equal(
@@ -211,7 +214,8 @@ test('a restore refuses paths that lead out of the volume, also through a link',
 test('a restore repairs a file whose size and time are right, and one that is written to meanwhile', async () => {
   const bench = new Bench();
   for (const name of ['rotten', 'written']) bench.write(name, 'good');
-  const [rotten, written] = [join(bench.folder, 'rotten'), join(bench.folder, 'written')];
+  const rotten = join(bench.folder, 'rotten');
+  const written = join(bench.folder, 'written');
   fs.utimesSync(rotten, 1, 1);
   const snapshot = await bench.snapshot();
   bench.write('rotten', 'evil');
@@ -324,7 +328,9 @@ test('a verification finds a damaged chunk, and a repairing snapshot replaces it
 });
 
 test('a key that is added later opens a whole snapshot, with the commands in the manual', async () => {
-  const [bench, target, { identity, recipient }] = [new Bench(), new Bench(), ageKey()];
+  const bench = new Bench();
+  const target = new Bench();
+  const { identity, recipient } = ageKey();
   writeOddFiles(bench);
   await bench.snapshot();
   for (const name of bench.chunks()) bench.store.objects.set(name, Buffer.from('must not be used'));

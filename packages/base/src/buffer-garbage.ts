@@ -7,7 +7,8 @@ const BYTES_PER_COLLECTION = 2 * 1024 ** 2;
 const FULL_EVERY = 16;
 
 let collect: NodeJS.GCFunction | undefined;
-let [bytes, collections] = [0, 0];
+let bytes = 0;
+let collections = 0;
 
 /** Loading modules would grow the young generation by 30 MB, so call this before. */
 export function keepHeapSmall(): void {
@@ -21,7 +22,8 @@ export function noteStreamed({ length }: Uint8Array): void {
     setFlagsFromString('--expose-gc');
     collect = runInNewContext('gc') as NodeJS.GCFunction;
   }
-  [bytes, collections] = [0, collections + 1];
+  bytes = 0;
+  collections = collections + 1;
   collect({ type: collections % FULL_EVERY === 0 ? 'major' : 'minor' });
 }
 

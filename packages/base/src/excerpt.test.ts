@@ -6,7 +6,8 @@ const lines = (count: number, text: string): string[] =>
   Array.from({ length: count }, (_, at) => `${text}${at}`);
 
 test('an excerpt has the error, whether it comes first, last, or between progress and a stack', () => {
-  const [progress, stack] = [lines(50, 'step '), lines(100, "/app/a.rb:1:in `run' ")];
+  const progress = lines(50, 'step ');
+  const stack = lines(100, "/app/a.rb:1:in `run' ");
   for (const output of [
     ['ERROR', ...progress],
     [...progress, 'ERROR'],

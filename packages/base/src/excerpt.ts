@@ -17,7 +17,8 @@ export function excerpt(output: string): string {
   const kept = telling.filter((_, index) => index < KEPT_LINES || index >= telling.length - KEPT_LINES);
   return kept
     .flatMap((at, index) => {
-      const [line = '', hidden] = [all[at], at - (kept[index - 1] ?? -1) - 1];
+      const line = all[at] ?? '';
+      const hidden = at - (kept[index - 1] ?? -1) - 1;
       const shown = line.length > LINE_LENGTH ? `${line.slice(0, LINE_LENGTH)}…` : line;
       return hidden === 0 ? [shown] : [`… ${hidden} more`, shown];
     })

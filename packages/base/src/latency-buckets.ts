@@ -21,7 +21,8 @@ export function growthOf(before: Histogram, after: Histogram): Histogram {
 export function percentile(histogram: Histogram, percent: number): number {
   let left = (total(histogram) * percent) / 100;
   for (const [at, bound] of LATENCY_BOUNDS.entries()) {
-    const [count = 0, lower = 0] = [histogram[at], LATENCY_BOUNDS[at - 1]];
+    const count = histogram[at] ?? 0;
+    const lower = LATENCY_BOUNDS[at - 1] ?? 0;
     if (count > 0 && left <= count) return lower + ((bound - lower) * left) / count;
     left -= count;
   }

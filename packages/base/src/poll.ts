@@ -23,12 +23,14 @@ export async function pollUntil<T>(
   attempt: () => Promise<T | false | undefined> | T | false | undefined,
   { interval, timeout, progress = () => undefined, signal }: PollOptions,
 ): Promise<T | undefined> {
-  let [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), progress()];
+  let { isLate, limit } = deadlineAfter(timeout, signal);
+  let reached = progress();
   while (true) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
     const now = progress() ?? reached;
-    if (now !== reached) [{ isLate, limit }, reached] = [deadlineAfter(timeout, signal), now];
+    if (now !== reached) ({ isLate, limit } = deadlineAfter(timeout, signal));
+    reached = now;
     if (isLate()) return undefined;
     await sleep(interval, limit);
     if (signal?.aborted === true) return undefined;

@@ -4,7 +4,8 @@ import { orUndefined } from './or-undefined.ts';
 import { readProcFile } from './process-usage.ts';
 
 /** States in /proc/net/tcp (proc(5)). */
-const [ESTABLISHED, LISTEN] = ['01', '0A'];
+const ESTABLISHED = '01';
+const LISTEN = '0A';
 
 /** The address is a listener's own, or a connection's remote one. */
 interface TcpSocket {

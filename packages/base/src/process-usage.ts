@@ -118,7 +118,10 @@ function statOf(pid: number): Stat[] {
     .slice(text.lastIndexOf(')') + 2)
     .split(' ')
     .map(Number);
-  const [session, user = 0, system = 0, pages = 0] = [fields[3], fields[11], fields[12], fields[21]];
+  const session = fields[3];
+  const user = fields[11] ?? 0;
+  const system = fields[12] ?? 0;
+  const pages = fields[21] ?? 0;
   if (session === undefined) return [];
   return [{ pid, session, cpu: (user + system) / TICKS_PER_SECOND, memory: pages * PAGE_BYTES }];
 }

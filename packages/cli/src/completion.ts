@@ -28,7 +28,8 @@ export function completionScript(program: Command, shell: Shell): string {
 
 function levelsOf(command: Command, path: string): Level[] {
   const help = command.createHelp();
-  const [commands, options] = [help.visibleCommands(command), help.visibleOptions(command)];
+  const commands = help.visibleCommands(command);
+  const options = help.visibleOptions(command);
   const choices = command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
   const level = {
     path,

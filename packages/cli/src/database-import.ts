@@ -220,7 +220,8 @@ function openInput(
 }
 
 async function openServer(from: string, context: CommandContext): Promise<Input> {
-  const [address, name] = [parseConnectionUrl(from), redacted(from)];
+  const address = parseConnectionUrl(from);
+  const name = redacted(from);
   if (address.password !== '')
     throw new UserError(
       `--from must have no password, because other users can see a command's arguments. Type it when asked, or set ${PASSWORD_VARIABLE}`,

@@ -8,7 +8,8 @@ import { withCauses } from './display/error-text.ts';
 
 /** The first signal requests an orderly stop, and the second one an immediate stop. */
 function interruptions(): Pick<CommandContext, 'interrupted' | 'hurried'> {
-  const [interrupted, hurried] = [new AbortController(), new AbortController()];
+  const interrupted = new AbortController();
+  const hurried = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => (interrupted.signal.aborted ? hurried : interrupted).abort());
   // A closed pipe or terminal counts as Ctrl-C, so that a command never crashes halfway through.
@@ -29,7 +30,8 @@ function currentFolder(): string {
 
 /** @returns the exit code */
 export async function main(): Promise<number> {
-  let [code, options]: [number, CommonOptions] = [0, {}];
+  let code: number = 0;
+  let options: CommonOptions = {};
   try {
     const context: CommandContext = {
       cwd: currentFolder(),

@@ -35,7 +35,8 @@ export function targetFlags({ context, namespace, values = [] }: ClusterFlags): 
 /** Returns what the user has to do about maintenance, the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */
 export function backupWarnings(status: AppStatus, options: ClusterFlags = {}): string[] {
   const { name, backup } = withoutAcknowledged(status);
-  const [{ keyExported, secretsLost, omitted = [] }, flags] = [backup ?? {}, targetFlags(options)];
+  const { keyExported, secretsLost, omitted = [] } = backup ?? {};
+  const flags = targetFlags(options);
   return [
     ...(secretsLost === undefined
       ? []

@@ -133,7 +133,8 @@ export class Application {
       const { before, to } = await planSwitchover(client, undefined, target);
       return proposeSwitchover(before.primary ?? '', to);
     }
-    const [app, status] = [await client.definition(), await client.inspect()];
+    const app = await client.definition();
+    const status = await client.inspect();
     return proposeChange(action, { app, status, restartLoadsCode: client.restartLoadsCode });
   }
 
@@ -141,7 +142,8 @@ export class Application {
     const { client, target, allowsActions } = this.#options;
     const status = await client.inspect();
     const { members } = status.database;
-    const [at, flags] = [Date.now(), flagsOf(target)];
+    const at = Date.now();
+    const flags = flagsOf(target);
     const problems = problemsOf(status, at);
     // A file that is being edited must not hide the running application.
     const app = await this.#definition.get().catch((error: unknown) => {

@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { SharedPoll } from './shared-poll.ts';
 
 test('pages share a read, and a slow source gets a longer interval', async () => {
-  let [now, reads, cost] = [0, 0, 0];
+  let now = 0;
+  let reads = 0;
+  let cost = 0;
   const read = async (): Promise<number> => {
     now += cost;
     return ++reads;

@@ -46,7 +46,9 @@ async function changesOf(
   hasCanary: boolean,
   work: () => Promise<unknown>,
 ): Promise<unknown[]> {
-  const [state, fake, changes] = [stateFolder(folder), new FakeApplication(['web']), [] as unknown[]];
+  const state = stateFolder(folder);
+  const fake = new FakeApplication(['web']);
+  const changes = [] as unknown[];
   await openStateFolder(state);
   const record =
     (name: string) =>

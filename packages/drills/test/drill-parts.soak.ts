@@ -60,7 +60,8 @@ describe('parts of drills', { concurrency: true }, () => {
     const server = await startMariadb();
     t.after(() => server.close());
     const url = server.urlOf(testAccounts.migrator);
-    const [patient, hasty] = [new NumberedWrites(url, 2 ** 30), new NumberedWrites(url, 1)];
+    const patient = new NumberedWrites(url, 2 ** 30);
+    const hasty = new NumberedWrites(url, 1);
     await patient.start();
     await server.close();
     const user = new AbortController();

@@ -13,9 +13,11 @@ async function placeWith(t: TestContext, answer: RequestListener) {
   const server = createServer(answer).listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  const [asked, reported]: [unknown[], string[]] = [[], []];
+  const asked: unknown[] = [];
+  const reported: string[] = [];
   server.on('request', ({ url }) => asked.push(url));
-  const [first, second] = [new AbortController(), new AbortController()];
+  const first = new AbortController();
+  const second = new AbortController();
   const place = {
     scenario,
     tested: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },

@@ -83,7 +83,8 @@ class Traffic {
 
   constructor(seed: number, scenario: Scenario) {
     const random = seededRandom(seed);
-    [this.#scenario, this.#random] = [scenario, random];
+    this.#scenario = scenario;
+    this.#random = random;
     const sometimes = (most: number): number => (random() < 0.5 ? 0 : most * random());
     const incident = (longest: number) => ({
       from: scenario.hasIncidents ? (random() * 1.5 * (2 * scenario.hold + 30_000)) / 1_000 : Infinity,
@@ -127,7 +128,8 @@ class Traffic {
   }
 
   sample(second: number, share: number): Omit<TrafficSample, 'at'> {
-    const [{ users, burst, failover, crawlers }, random] = [this.#world, this.#random];
+    const { users, burst, failover, crawlers } = this.#world;
+    const random = this.#random;
     const { perSecond, anonymous, victims = Infinity } = this.#scenario;
     const seen = { stable: counters(), canary: counters() };
     const during = ({ from, length }: typeof burst): boolean => second >= from && second < from + length;
@@ -190,7 +192,8 @@ class Traffic {
     }: { second: number; version: 'stable' | 'canary'; load: number; group: number },
     outcome: Outcome,
   ): void {
-    const [{ median, warmUp }, random] = [this.#world, this.#random];
+    const { median, warmUp } = this.#world;
+    const random = this.#random;
     seen.requests += 1;
     seen.unanswered += 1;
     if (outcome === 'abandoned') seen.abandoned += 1;
@@ -226,12 +229,14 @@ function exceedsThreshold(samples: readonly TrafficSample[]): boolean {
 export function simulateRelease(seed: number, scenario: Scenario): Result {
   const traffic = new Traffic(seed, scenario);
   const steps: RolloutSteps = { steps: [10, 50], hold: scenario.hold, pauseAt: [], lowTraffic: 'continue' };
-  let [canary, second, failsThreshold] = [FIRST_STEP, 0, false];
+  let canary = FIRST_STEP;
+  let second = 0;
+  let failsThreshold = false;
   while (isUnderWay(canary) && second < LONGEST) {
     const step = canary;
     let samples: readonly TrafficSample[] = [];
     traffic.reload();
-    for (let [at, watchedFor] = [SAMPLE_MS, 0]; canary === step && second < LONGEST; at += SAMPLE_MS) {
+    for (let at = SAMPLE_MS, watchedFor = 0; canary === step && second < LONGEST; at += SAMPLE_MS) {
       const sample = traffic.sample((second += TICK), step.share);
       samples = withSample(samples, { ...sample, at });
       failsThreshold ||= exceedsThreshold(samples);

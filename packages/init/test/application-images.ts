@@ -32,11 +32,9 @@ export async function applicationImage(name: string): Promise<string> {
   const archive = join(cacheFolder(process.env), `application-${name}-${digest.slice(0, 16)}.tar`);
   if (existsSync(archive)) return archive;
   await using work = await mkdtempDisposable(join(cacheFolder(process.env), 'application-'));
-  const [context, apt, tag] = [
-    join(work.path, 'context'),
-    join(work.path, 'apt'),
-    `localhost/applications/${name}:1`,
-  ];
+  const context = join(work.path, 'context');
+  const apt = join(work.path, 'apt');
+  const tag = `localhost/applications/${name}:1`;
   await cp(folderOf(name), context, { recursive: true });
   if (name === 'spring') await run('mvn', ['--batch-mode', '--quiet', 'package'], context);
   // The build reaches Debian's packages as this machine does.

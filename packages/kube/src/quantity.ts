@@ -16,7 +16,8 @@ export function quantity(value: unknown): number | undefined {
   const [, number, unit = ''] =
     /^((?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)([A-Za-z]*)$/.exec(String(value)) ?? [];
   if (number === undefined) return undefined;
-  const [factor, divisor] = [FACTORS.get(unit), DIVISORS.get(unit)];
+  const factor = FACTORS.get(unit);
+  const divisor = DIVISORS.get(unit);
   if (factor !== undefined) return Number(number) * factor;
   return divisor === undefined ? undefined : Number(number) / divisor;
 }

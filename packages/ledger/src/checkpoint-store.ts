@@ -32,7 +32,8 @@ export async function replaceAll(
   store: CheckpointStore,
   notes: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const [own, next] = [await store.load(), new Map(Object.entries(notes))];
+  const own = await store.load();
+  const next = new Map(Object.entries(notes));
   const changes = [...new Set([...own.keys(), ...next.keys()])].map((log) => ({
     log,
     before: own.get(log),

@@ -41,7 +41,8 @@ export function timeText(time: number): string {
 
 /** Returns a faster `timeText` for consecutive times, which usually fall into the same millisecond. */
 export function timeWriter(): (time: number) => string {
-  let [known, text] = [NaN, ''];
+  let known = NaN;
+  let text = '';
   return (time) => {
     const milliseconds = Math.floor(time / 1_000);
     if (milliseconds !== known) text = new Date(milliseconds).toISOString().slice(0, -1);

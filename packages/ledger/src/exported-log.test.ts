@@ -43,7 +43,8 @@ test('an export passes however it was saved', async () => {
 });
 
 test('a change of any bit of an export fails', async () => {
-  const [file, checkpoint] = [Buffer.from(exported(entries)), sampleCheckpoint(entries)];
+  const file = Buffer.from(exported(entries));
+  const checkpoint = sampleCheckpoint(entries);
   for (let bit = 0; bit < file.length * 8; bit += 1) {
     const changed = Buffer.from(file);
     changed.writeUInt8(file.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);

@@ -84,7 +84,8 @@ describe('a batch', () => {
     await open.query('START TRANSACTION');
     await open.query(INSERT, [LOG, 'open', '']);
     await admin.query(INSERT, [LOG, 'committed', 'a payload']);
-    const [waiting, outcomes] = [waitingFor('waiting'), new BatchWriter(session)];
+    const waiting = waitingFor('waiting');
+    const outcomes = new BatchWriter(session);
     const result = await outcomes.write(input([waiting]));
     assert.equal(result.outcomes.get(waiting)?.kind, 'numbered');
     assert.deepEqual(await keys(), ['committed', 'waiting']);
@@ -196,7 +197,8 @@ describe('a batch', () => {
 
   /** Acknowledges A before B is submitted, while a batch is reading the queue. */
   async function race(by: Statements): Promise<string[]> {
-    const [a, b] = [await application(), await application()];
+    const a = await application();
+    const b = await application();
     await admin.query("SELECT GET_LOCK('pause', 1)");
     await a.query('START TRANSACTION');
     await a.query(INSERT, [LOG, 'A', '']);

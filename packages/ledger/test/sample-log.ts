@@ -10,7 +10,8 @@ export const SAMPLE_PUBLIC_KEY = verifierKey(SAMPLE_ORIGIN, SAMPLE_KEY);
 
 export function sampleEntries(payloads: readonly string[]): Entry[] {
   return payloads.map((payload, index) => {
-    const [seq, salt] = [index + 1, payloadHash('', String(index)).slice(0, 32)];
+    const seq = index + 1;
+    const salt = payloadHash('', String(index)).slice(0, 32);
     return {
       seq,
       time: timeText(1.7e15 + seq),

@@ -56,7 +56,8 @@ async function drill(
 async function drillOwn(): Promise<number> {
   await using database = await ReplicatedDatabase.create();
   for (const { id } of database.members) database.start(id);
-  const [writePort, readPort] = [await freePort(), await freePort()];
+  const writePort = await freePort();
+  const readPort = await freePort();
   const end = new AbortController();
   const file = join(database.folder, 'proxy.cfg');
   await writeProxyFiles(file, { host: HOST, writePort, readPort, members: database.members });

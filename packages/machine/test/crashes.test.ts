@@ -78,10 +78,8 @@ test('crashes of instances and of the router', async (t) => {
     const homes = new Map(
       load.history.slice(0, 5 * USERS.length).map(({ user, instance }) => [user, instance]),
     );
-    const [others, lost] = [
-      USERS.filter((u) => homes.get(u) === 'login-2'),
-      USERS.filter((u) => homes.get(u) === 'login-1'),
-    ];
+    const others = USERS.filter((u) => homes.get(u) === 'login-2');
+    const lost = USERS.filter((u) => homes.get(u) === 'login-1');
     assert.ok(others.length > 0 && lost.length > 0);
     for (const user of others) {
       assert.deepEqual(breaks(load.of(user)), []);

@@ -77,7 +77,8 @@ test(`up finishes what a controller killed during up has begun (${rounds} times)
 
 test('killing an idle controller affects no user, and the next one adopts all instances with their sessions', async () => {
   await app.must('up', '--detach');
-  const [before, port] = [app.pids(), await app.routerPort()];
+  const before = app.pids();
+  const port = await app.routerPort();
   const first = await callAll(port, users);
   await app.killController();
   const second = await callAll(port, users);

@@ -177,7 +177,8 @@ export class SimulatedMachine {
 
   #start(service: string, ordinal: number, { templates }: ResolvedApp): void {
     const { code } = this.#folder;
-    const [id, now] = [`${service}-${ordinal}`, this.#now];
+    const id = `${service}-${ordinal}`;
+    const now = this.#now;
     this.started.add(`${service} ${code}`);
     const fresh = { host: 'here', port: 1, failures: 0, hung: false, signalled: false, failed: false };
     const template = templates[service] ?? '';

@@ -33,7 +33,8 @@ before(async () => {
     '--slave-parallel-mode=conservative',
   ]);
   await servers.catchUp();
-  [primary, replica] = [await connect(servers.primary), await connect(servers.replica)];
+  primary = await connect(servers.primary);
+  replica = await connect(servers.replica);
   for (const table of ['orders', 'other', 'dropped'])
     await primary.run(
       `CREATE TABLE ${table} (id INT PRIMARY KEY, n INT)`,

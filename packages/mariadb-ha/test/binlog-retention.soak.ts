@@ -30,7 +30,8 @@ async function onSmallVolumes(stack: AsyncDisposableStack) {
       (session) => session.close(),
     );
   const lease = await database.healthy();
-  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
+  const primary = lease.primary ?? '';
+  const standby = lease.standby?.id ?? '';
   const writer = await sessionAt(primary);
   await writer.run('CREATE TABLE app.blobs (id INT PRIMARY KEY, content LONGBLOB)');
   const logsOf = (id: string) => binlogsIn(join(database.folder, id, 'data'));

@@ -86,10 +86,8 @@ export async function deafenReplicas(database: ReplicatedDatabase): Promise<() =
   const { primary, standby } = await database.healthy();
   const thirds = database.members.map(({ id }) => id).filter((id) => id !== primary && id !== standby?.id);
   await Promise.all(thirds.map((id) => endAgent(database, id, 'SIGKILL')));
-  const [agent, server] = [
-    database.agents.get(standby?.id ?? ''),
-    await connected(database, standby?.id ?? '', 'holdfast'),
-  ];
+  const agent = database.agents.get(standby?.id ?? '');
+  const server = await connected(database, standby?.id ?? '', 'holdfast');
   agent?.kill('SIGSTOP');
   await server.query('STOP SLAVE IO_THREAD').finally(() => server.destroy());
   return () => {

@@ -111,10 +111,12 @@ test('the ranges of each kind of key cover every row once', async () => {
   for (const [definition, values, count] of KEYS) {
     const table = await create(`(${definition})`, `SELECT ${values} FROM seq_1_to_53`);
     const ranges = await allRanges(table, 10);
-    let [rows, sum] = [0, 0];
+    let rows = 0;
+    let sum = 0;
     for (const range of ranges) {
       const found = await checksumOf(session, table, range);
-      [rows, sum] = [rows + found.rows, sum + Number(found.sum)];
+      rows = rows + found.rows;
+      sum = sum + Number(found.sum);
     }
     assert.deepEqual(
       [ranges.length, { rows, sum: String(sum) }],
@@ -141,10 +143,8 @@ test('definitions differ by what was defined, and not by counters or an event’
     'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1',
     'CREATE FUNCTION f() RETURNS INT NO SQL RETURN 1',
   );
-  const [definition, objects] = [
-    await tableDefinition(session, table),
-    await objectDefinitions(session, 'app'),
-  ];
+  const definition = await tableDefinition(session, table);
+  const objects = await objectDefinitions(session, 'app');
   await session.run(`INSERT INTO ${TABLE} VALUES (7)`, 'ALTER EVENT e DISABLE ON SLAVE');
   assert.equal(await tableDefinition(session, table), definition);
   await session.run(

@@ -79,7 +79,8 @@ for (const [topology, differences] of [
       async (database, writers) => {
         await database.complete();
         const { epoch, primary, standby } = await database.healthy();
-        const [first, second] = [primary ?? '', standby?.id ?? ''];
+        const first = primary ?? '';
+        const second = standby?.id ?? '';
         for (const [id, offset] of [
           [first, MONTH],
           [first, -HOUR],

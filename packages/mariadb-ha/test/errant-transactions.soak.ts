@@ -66,11 +66,9 @@ test('a waiting commit that KILL QUERY releases frees no other write, and is sav
   await database.complete();
   const { primary, epoch } = await database.healthy();
   const id = primary ?? assert.fail();
-  const [admin, first, second] = [
-    await connected(database, id, 'holdfast'),
-    await connected(database, id),
-    await connected(database, id),
-  ];
+  const admin = await connected(database, id, 'holdfast');
+  const first = await connected(database, id);
+  const second = await connected(database, id);
   const resume = await deafenReplicas(database);
   let isLetThrough = false;
   first.query('INSERT INTO written VALUES (4711)').then(

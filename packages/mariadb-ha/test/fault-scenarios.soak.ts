@@ -49,7 +49,8 @@ const onSmallDisk =
   };
 
 async function isBehind(database: ReplicatedDatabase, id: string, primary: string): Promise<boolean> {
-  const [own, all] = [await database.stateOf(id), await database.stateOf(primary)];
+  const own = await database.stateOf(id);
+  const all = await database.stateOf(primary);
   return sequenceOf(all?.gtid) - sequenceOf(own?.gtid) > MUCH;
 }
 
@@ -176,10 +177,8 @@ test('the primary dies with an unacknowledged schema change, and comes back', as
   await database.complete();
   const lease = await database.healthy();
   const primary = lease.primary ?? '';
-  const [admin, migrator] = [
-    await connected(database, primary, 'holdfast'),
-    await connected(database, primary),
-  ];
+  const admin = await connected(database, primary, 'holdfast');
+  const migrator = await connected(database, primary);
   const answer = async (sql: string): Promise<string> => JSON.stringify((await admin.query(sql))[0]);
   for (let id = 1; id <= 20; id += 1) await migrator.query('INSERT INTO written VALUES (?)', [id]);
   // Only one write gets into the log behind one that waits. A heartbeat on a new connection must not take that place.
@@ -267,7 +266,8 @@ test('failovers and switchovers', (t) =>
       async (database, writers) => {
         const lease = await database.healthy();
         const id = others(database, lease).find((other) => other !== lease.standby?.id) ?? '';
-        const [waiting, admin] = [await connected(database, id), await connected(database, id, 'holdfast')];
+        const waiting = await connected(database, id);
+        const admin = await connected(database, id, 'holdfast');
         void waiting.query("SELECT MASTER_GTID_WAIT('0-1-1000000000')").catch(() => undefined);
         await until('the session waits', () => isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'));
         database.killServer(lease.primary ?? '');

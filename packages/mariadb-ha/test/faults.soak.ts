@@ -139,7 +139,8 @@ async function prepareStorageFaults(database: ReplicatedDatabase): Promise<void>
 async function storageFault(database: ReplicatedDatabase, random: Random): Promise<string> {
   await redundant(database);
   const lease = await database.lease();
-  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
+  const primary = lease.primary ?? '';
+  const standby = lease.standby?.id ?? '';
   const ids = database.members.map(({ id }) => id);
   const victim = random.pick([primary, primary, standby, random.pick(ids), 'lease']);
   const other = random.pick(ids.filter((id) => id !== victim));

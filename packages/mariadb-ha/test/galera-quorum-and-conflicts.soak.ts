@@ -71,10 +71,8 @@ test('a cluster with one writer', (t) =>
         database,
       ) => {
         const { primary: writer, standby } = await rolesOf(database);
-        const [here, elsewhere] = [
-          await connected(database, writer),
-          await connected(database, standby, 'holdfast'),
-        ];
+        const here = await connected(database, writer);
+        const elsewhere = await connected(database, standby, 'holdfast');
         await here.query('CREATE TABLE contested (id INT PRIMARY KEY, n INT)');
         await here.query('INSERT INTO contested VALUES (1, 0)');
         await here.query('BEGIN');

@@ -90,7 +90,8 @@ test('a primary without free connections stays ready, gets another standby, and 
     const limit = AbortSignal.timeout(COMPARISON_TIMEOUT_MS);
     assert.equal((await requestComparison(database.store, { repair: false }, limit)).state, 'equal');
     const { primary, standby, epoch } = await database.healthy();
-    const [id, former] = [primary ?? '', standby?.id ?? ''];
+    const id = primary ?? '';
+    const former = standby?.id ?? '';
     const admin = await connected(database, id, 'holdfast');
     await admin.query('SET GLOBAL max_connections = ?', [CONNECTIONS]);
     await admin.end();

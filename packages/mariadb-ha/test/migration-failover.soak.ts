@@ -31,7 +31,8 @@ for (const [topology, differences] of [
     await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
     await database.complete();
     const url = database.urlAt(Number(new URL(address.url).port), MIGRATOR);
-    const [folder, shadows] = [await folderOf(mixedFiles), join(database.folder, 'shadows')];
+    const folder = await folderOf(mixedFiles);
+    const shadows = join(database.folder, 'shadows');
     t.after(() => remove([folder]));
     await mkdir(shadows);
     const site = {

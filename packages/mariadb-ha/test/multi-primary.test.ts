@@ -44,7 +44,8 @@ test('no statement creates a table of an engine that Galera does not replicate',
 
 test('a read on a member that lags waits for the writes of the others', async () => {
   const clients = await connectionsAt(address.url, 3);
-  const [writer, reader] = [clients.get('db-1') ?? assert.fail(), clients.get('db-3') ?? assert.fail()];
+  const writer = clients.get('db-1') ?? assert.fail();
+  const reader = clients.get('db-3') ?? assert.fail();
   const admin = await connected(database, 'db-3', 'holdfast');
   const count = 'SELECT COUNT(*) FROM app.written WHERE id = 100';
   try {

@@ -20,7 +20,8 @@ export async function assertOrderAndTime(
   addresses: Addresses,
   topology: keyof typeof OWN_WRITE,
 ): Promise<void> {
-  const [writer, reader] = [await connect(addresses.writes), await connect(addresses.reads)];
+  const writer = await connect(addresses.writes);
+  const reader = await connect(addresses.reads);
   try {
     await writer.query('CREATE TABLE one_after_the_other (n INT PRIMARY KEY)');
     const ownWrite = OWN_WRITE[topology];

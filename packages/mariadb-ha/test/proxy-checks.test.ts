@@ -35,7 +35,8 @@ async function startProxy(t: TestContext, edit = (config: string): string => con
     await once(server.listen(0, HOST), 'listening');
     return (server.address() as AddressInfo).port;
   };
-  const [one, two] = [new Member(), new Member()];
+  const one = new Member();
+  const two = new Member();
   const members = Object.entries({ one, two }).map(async ([id, member]) => {
     const server = createServer((client) =>
       client.on('error', () => undefined).on('data', () => client.write(id)),
@@ -47,7 +48,9 @@ async function startProxy(t: TestContext, edit = (config: string): string => con
     });
     return { id, host: HOST, port: await portOf(server), agentPort: await portOf(agent) };
   });
-  const [file, writePort, readPort] = [join(scratch, 'proxy.cfg'), await freePort(), await freePort()];
+  const file = join(scratch, 'proxy.cfg');
+  const writePort = await freePort();
+  const readPort = await freePort();
   // No check times out by itself, however busy the machine is.
   const spec = { host: HOST, writePort, readPort, failoverTimeout: 600_000 };
   await writeProxyFiles(file, { ...spec, members: await Promise.all(members) });

@@ -51,10 +51,12 @@ async function startProxy(
 ): Promise<StartedProxy> {
   const scratch = await mkdtemp(join(tmpdir(), 'holdfast-proxy-'));
   t.after(() => rm(scratch, { recursive: true }));
-  const [file, socket] = [join(scratch, 'proxy.cfg'), join(scratch, 'proxy.sock')];
+  const file = join(scratch, 'proxy.cfg');
+  const socket = join(scratch, 'proxy.sock');
   const answers = Promise.withResolvers<void>();
   const members = await Promise.all(['db-1', PRIMARY].map((id) => startMember(t, id, answers.promise)));
-  const [writePort, readPort] = [await freePort(), await freePort()];
+  const writePort = await freePort();
+  const readPort = await freePort();
   await writeProxyFiles(file, { host: HOST, writePort, readPort, members, ...(isTold ? { socket } : {}) });
   // The first checks last for as long as the test wants, however busy the machine is.
   const config = (await readFile(file, 'utf8')).replaceAll(/(timeout check|timeout connect) \w+/g, '$1 10m');

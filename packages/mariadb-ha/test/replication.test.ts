@@ -31,7 +31,8 @@ async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promi
 /** An erasure of a ledger's payload reaches the end of the chain, and no server's binary log gets the payload or the salt again. */
 async function erasesWithoutLogging(database: ReplicatedDatabase, primary: string): Promise<void> {
   const url = database.url(primary, 'holdfast-migrator');
-  const [payload, salt] = ['Ann, 12 Long Road', 'sixteen-of-salt!'];
+  const payload = 'Ann, 12 Long Road';
+  const salt = 'sixteen-of-salt!';
   const migrator = await createConnection(connectionOptions(url));
   await makeTables(migrator);
   await migrator.query("INSERT INTO holdfast_ledger_item VALUES (1, 'people', 'a', 0, ?)", [payload]);

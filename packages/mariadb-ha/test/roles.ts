@@ -12,7 +12,8 @@ export async function rolesOf(
 ): Promise<{ primary: string; standby: string; third: string }> {
   await redundant(database);
   const lease = await database.healthy();
-  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
+  const primary = lease.primary ?? '';
+  const standby = lease.standby?.id ?? '';
   return { primary, standby, third: ALL.find((id) => id !== primary && id !== standby) ?? '' };
 }
 

@@ -21,10 +21,8 @@ for (const [topology, differences] of [
       // A pending comparison would hold the switchover first, and the lease would name that instead.
       await standbyIsDonor(database);
       const { primary, standby, epoch } = await database.healthy();
-      const [batch, admin] = [
-        await connected(database, primary ?? ''),
-        await connected(database, primary ?? '', 'holdfast'),
-      ];
+      const batch = await connected(database, primary ?? '');
+      const admin = await connected(database, primary ?? '', 'holdfast');
       const write = batch.query('INSERT INTO written SELECT -1 - SLEEP(12)');
       await until('the write is long', async () =>
         /"Time":[2-9],"State":"User sleep"/.test(JSON.stringify((await admin.query('SHOW PROCESSLIST'))[0])),

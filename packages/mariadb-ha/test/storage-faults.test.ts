@@ -86,12 +86,10 @@ soak(
       await writers[Symbol.asyncDispose]();
       const { primary, standby, third } = await rolesOf(database);
       await standbyIsDonor(database);
-      const [writer, second, manager, holder] = [
-        await connected(database, primary, 'holdfast'),
-        await connected(database, primary),
-        await connected(database, primary),
-        await connected(database, standby, 'holdfast'),
-      ];
+      const writer = await connected(database, primary, 'holdfast');
+      const second = await connected(database, primary);
+      const manager = await connected(database, primary);
+      const holder = await connected(database, standby, 'holdfast');
       // The application's own prepared transaction must outlive the clone.
       for (const sql of ["XA START 'a'", 'INSERT INTO written VALUES (-9)', "XA END 'a'", "XA PREPARE 'a'"])
         await manager.query(sql);
@@ -201,7 +199,8 @@ soak('a standby replays a statement of 40 MB from its relay log when the volume 
   underWrites(async (database, writers) => {
     await writers[Symbol.asyncDispose]();
     const { primary, standby } = await rolesOf(database);
-    const [migrator, holder] = [await connected(database, primary), await connected(database, standby)];
+    const migrator = await connected(database, primary);
+    const holder = await connected(database, standby);
     await migrator.query('CREATE TABLE large (id INT PRIMARY KEY, text MEDIUMTEXT)');
     await redundant(database);
     await holder.query('LOCK TABLES large READ');
@@ -229,10 +228,8 @@ soak('a transaction that is split over two relay logs is not replayed in part', 
   underWrites(async (database, writers) => {
     await writers[Symbol.asyncDispose]();
     const { primary, standby } = await rolesOf(database);
-    const [migrator, holder] = [
-      await connected(database, primary),
-      await connected(database, standby, 'holdfast'),
-    ];
+    const migrator = await connected(database, primary);
+    const holder = await connected(database, standby, 'holdfast');
     await holder.query('SET GLOBAL max_relay_log_size = 4096');
     await holder.query('LOCK TABLES app.written READ');
     await migrator.query('INSERT INTO written SELECT -CAST(seq AS SIGNED) FROM seq_1_to_20000');
@@ -251,10 +248,8 @@ soak('the end of an applied transaction is not replayed when the oldest relay lo
   underWrites(async (database, writers) => {
     await writers[Symbol.asyncDispose]();
     const { primary, standby } = await rolesOf(database);
-    const [migrator, admin] = [
-      await connected(database, primary),
-      await connected(database, standby, 'holdfast'),
-    ];
+    const migrator = await connected(database, primary);
+    const admin = await connected(database, standby, 'holdfast');
     const first = async (): Promise<string> => {
       const [events] = await admin.query<RowDataPacket[]>('SHOW RELAYLOG EVENTS LIMIT 12');
       return (

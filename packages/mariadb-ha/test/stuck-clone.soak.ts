@@ -22,7 +22,8 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   );
   const connect = (): Promise<ServerSession> =>
     ServerSession.open(join(database.folder, 'db-1-run', 'mariadb.sock'), ADMIN, TIMEOUT);
-  const [writer, copier] = [await connect(), await connect()];
+  const writer = await connect();
+  const copier = await connect();
   await writer.run('CREATE TABLE app.waits (id INT)', 'SET GLOBAL rpl_semi_sync_master_enabled = 1');
   const writing = writer.run('INSERT INTO app.waits VALUES (1)').catch(() => undefined);
   const WAITS = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'";

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { lockName } from './lock-name.ts';
 
 test('databases whose long names share a prefix have separate locks with valid names', () => {
-  const [first, second] = [`${'customer_'.repeat(6)}1`, `${'customer_'.repeat(6)}2`];
+  const first = `${'customer_'.repeat(6)}1`;
+  const second = `${'customer_'.repeat(6)}2`;
   assert.notEqual(lockName(first), lockName(second));
   assert.equal(lockName(first).length, 64);
 });

@@ -36,7 +36,8 @@ export class WriteLog<Details extends object = object> {
 
   /** Resolves with the ms until a write that began after this call was acknowledged. */
   async goOn(explain = (): string => ''): Promise<number> {
-    const [since, before] = [performance.now(), this.#ids];
+    const since = performance.now();
+    const before = this.#ids;
     while (!this.writes.some(({ id, outcome }) => id > before && outcome === 'acknowledged')) {
       if (performance.now() - since > GIVE_UP_MS) throw new Error(`nothing is written any more ${explain()}`);
       await delay(POLL_MS);

@@ -25,18 +25,17 @@ test('without a contract everything may be applied', () => {
 });
 
 test('contracts at the end wait, and what comes before them does not', () => {
-  const [expand, fill, first, second] = [
-    file('1'),
-    file('2', 'backfill'),
-    file('3', 'contract'),
-    file('4', 'contract'),
-  ];
+  const expand = file('1');
+  const fill = file('2', 'backfill');
+  const first = file('3', 'contract');
+  const second = file('4', 'contract');
   assert.deepEqual(divided(expand, fill, first, second), { now: [expand, fill], later: [first, second] });
   assert.deepEqual(divided(first), { now: [], later: [first] });
 });
 
 test('a repeatable file is applied although it comes last', () => {
-  const [contract, view] = [file('3', 'contract'), file('R:view')];
+  const contract = file('3', 'contract');
+  const view = file('R:view');
   assert.deepEqual(divided(contract, view), { now: [view], later: [contract] });
 });
 
@@ -51,7 +50,9 @@ test('applying a contract migration by hand gives a warning', () => {
 });
 
 test('the last applied contract migration decides which versions can be rolled back to', () => {
-  const [expand, first, last] = [file('1'), file('2', 'contract'), file('10', 'contract')];
+  const expand = file('1');
+  const first = file('2', 'contract');
+  const last = file('10', 'contract');
   assert.deepEqual(appliedContract([expand, first, last]), { state: 'applied', files: ['V10'] });
   assert.deepEqual(appliedContract([expand]), { state: 'none', files: [] });
   assert.equal(hasContract([expand, first, last], '10'), true);

@@ -9,6 +9,7 @@ export const SET_VARIABLES = {
 
 /** No set is active before the first migrations have succeeded. */
 export function isSupersededIn(env: Readonly<Record<string, string | undefined>>): boolean {
-  const [own, active] = [env[SET_VARIABLES.own], env[SET_VARIABLES.active]];
+  const own = env[SET_VARIABLES.own];
+  const active = env[SET_VARIABLES.active];
   return active !== undefined && active !== own;
 }

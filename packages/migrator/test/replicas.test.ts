@@ -83,7 +83,8 @@ test("a backfill that was given a replica's URL continues only when the replica 
 
 test('replicas are named by a variable, and an invalid URL is refused without showing its password', () => {
   assert.deepEqual(replicaUrls({ env: {} }), []);
-  const [one, other] = ['mysql://a:b@one:3306/', 'mysql://a:b@other/'];
+  const one = 'mysql://a:b@one:3306/';
+  const other = 'mysql://a:b@other/';
   assert.deepEqual(replicaUrls({ env: { REPLICA_URLS: ` ${one}\n${other} ` } }), [one, other]);
   assert.throws(
     () => replicaUrls({ env: { REPLICA_URLS: 'postgres://a:hidden@one/' } }),

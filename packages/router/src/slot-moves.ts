@@ -92,11 +92,13 @@ export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefi
   const owners = [...new Set([...earlier.owners, ...later.owners])];
   // Maps the values in `slots` to the merged owners. 0 still means that the slot did not move.
   const indexes = ({ owners: own }: SlotMoves): number[] => [0, ...own.map((one) => owners.indexOf(one) + 1)];
-  const [earlierIndexes, laterIndexes] = [indexes(earlier), indexes(later)];
+  const earlierIndexes = indexes(earlier);
+  const laterIndexes = indexes(later);
   const slots = new Uint16Array(SLOTS);
   let hasMovedTwice = false;
   eachCommonRange(earlier.slots, later.slots, (ofEarlier, ofLater, from, to) => {
-    const [first, second] = [earlierIndexes[ofEarlier] ?? 0, laterIndexes[ofLater] ?? 0];
+    const first = earlierIndexes[ofEarlier] ?? 0;
+    const second = laterIndexes[ofLater] ?? 0;
     hasMovedTwice ||= first !== 0 && second !== 0;
     slots.fill(first + second, from, to);
   });

@@ -32,7 +32,8 @@ function scanned(values: Uint16Array, from: number, limit: number): number {
  */
 function nearEnd(values: Uint16Array, from: number, limit: number): number {
   const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
-  let [inside, last] = [from, limit - 1];
+  let inside = from;
+  let last = limit - 1;
   while (last - inside > SHORT) {
     const middle = (inside + last) >> 1;
     const isSame =

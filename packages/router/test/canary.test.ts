@@ -76,7 +76,8 @@ async function routerWith(
 
 test('a browser moves with its next page, and a router at an earlier step does not send it back', async (t) => {
   const { version } = await routerWith(t, {});
-  const [due, later] = [USERS.find(isDue), USERS.find((user) => !isDue(user))];
+  const due = USERS.find(isDue);
+  const later = USERS.find((user) => !isDue(user));
   for (const [user, seen, destination, expected] of [
     [due, 'old', 'script', 'old'],
     [due, 'old', 'empty', 'old'],

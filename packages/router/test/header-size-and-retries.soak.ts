@@ -84,7 +84,8 @@ test('with retryReads off it gets 502, and a failed connection is still retried'
 for (const kibibytes of [8, 128])
   test(`with maxHeaderSize ${kibibytes}Ki, that much passes, and 8 KiB more does not`, async (t) => {
     const router = await running(t, `maxHeaderSize: ${kibibytes}Ki`);
-    const [fits, tooLarge] = [kibibytes * 1024, (kibibytes + 8) * 1024];
+    const fits = kibibytes * 1024;
+    const tooLarge = (kibibytes + 8) * 1024;
     for (const service of SERVICES) {
       const send = (bytes: number): Promise<{ status: number }> =>
         askAs(router.port, 'ann', { path: `/${service}`, headers: { cookie: 'x'.repeat(bytes) } });

@@ -28,7 +28,8 @@ async function loggingInstances(log: Run[]): Promise<TestInstance[]> {
       resources.defer(() => instance.crash());
       instance.answer = (request, response) => {
         const began = performance.now();
-        const [user, at] = [String(request.headers['x-user']), request.url ?? ''];
+        const user = String(request.headers['x-user']);
+        const at = request.url ?? '';
         response.end(name);
         log.push({ instance: name, user, request: at, began, ended: performance.now() });
       };

@@ -37,7 +37,8 @@ const routings = fc
     ),
   )
   .map((entries) => {
-    const [routes, redirects]: [Route[], Redirect[]] = [[], []];
+    const routes: Route[] = [];
+    const redirects: Redirect[] = [];
     for (const { key, kind, service, to, status } of entries) {
       const match = parseMatch(key.join(''));
       const strip = kind === 'strip' && match.path !== '/' ? ({ stripPrefix: true } as const) : {};
@@ -121,7 +122,8 @@ test('the map routes, redirects and rewrites every request as a chain of rules d
   for (const [index, routing] of (await fc.sample(routings, { seed: SEED, numRuns: 60 })).entries()) {
     await using started = new AsyncDisposableStack();
     const router = started.adopt(await TestRouter.create(), (one) => one.close());
-    const [layout, port] = [{ ...routing, backends, ownNames: ['shop-router'] }, await freePort()];
+    const layout = { ...routing, backends, ownNames: ['shop-router'] };
+    const port = await freePort();
     const sockets = { runtime: '', peer: '', next: '' };
     router.change = (config) => config + ruleChain({ ...layout, generation: '', host: HOST, port, sockets });
     await router.writeFiles(layout, 'first', []);

@@ -61,7 +61,8 @@ function responseLines(rule: RouteRule, index: number): string[] {
     return [`${NOT_FOUND} "${text}\\n" if ${isRule(index)}`];
   }
   if (!('to' in rule)) return [];
-  const [to, { length }] = [rule.to.replaceAll('%', '%%'), rule.path];
+  const to = rule.to.replaceAll('%', '%%');
+  const { length } = rule.path;
   const redirect = `http-request redirect code ${rule.status} location`;
   return [
     `${redirect} ${to}%[pathq,bytes(${length})] if ${isRule(index)} { path -m len ${length} }`,

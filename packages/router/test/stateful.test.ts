@@ -84,7 +84,9 @@ test('every user is served by the owner that the table names', async () => {
 });
 
 test('adding instances under load fails no request, moves no session and reloads nothing', async () => {
-  const [one, two, three] = [await instance('login-1'), await instance('login-2'), await instance('login-3')];
+  const one = await instance('login-1');
+  const two = await instance('login-2');
+  const three = await instance('login-3');
   let owners = table(['login-1']);
   const router = await running([one], owners);
   const pid = await router.runtime.ask('show info');

@@ -54,7 +54,9 @@ const newServer = ({ name, port }: TestInstance) =>
   ({ name, id: idOf(name), host: HOST, port, stateful: false }) as const;
 
 test('instances come and go under load without a failed request', async () => {
-  const [one, two, three] = [await instance('web-1'), await instance('web-2'), await instance('web-3')];
+  const one = await instance('web-1');
+  const two = await instance('web-2');
+  const three = await instance('web-3');
   const router = await running(web(server(one)));
   const load = loadOn(router);
   const goesOn = async (): Promise<void> => {
@@ -75,7 +77,8 @@ test('instances come and go under load without a failed request', async () => {
 });
 
 test('an instance that dies silently fails no request that it has not started', async () => {
-  const [one, two] = [await instance('web-1'), await instance('web-2')];
+  const one = await instance('web-1');
+  const two = await instance('web-2');
   const router = await running(web(server(one), server(two)));
   await one.crash();
   for (let n = 0; n < 40; n += 1) assert.equal((await ask(router.port, {})).body, 'web-2');
@@ -86,7 +89,8 @@ test('an instance that dies silently fails no request that it has not started', 
 });
 
 test('a GET that gets no response is retried on another instance, a POST is executed once and gets 502', async () => {
-  const [one, two] = [await instance('web-1'), await instance('web-2')];
+  const one = await instance('web-1');
+  const two = await instance('web-2');
   const begun: string[] = [];
   one.answer = (request) => {
     begun.push(request.method ?? '');
@@ -110,7 +114,8 @@ test('a GET that gets no response is retried on another instance, a POST is exec
 });
 
 test('an instance that is not ready gets no requests, and gets some again when it is', async () => {
-  const [one, two] = [await instance('web-1'), await instance('web-2')];
+  const one = await instance('web-1');
+  const two = await instance('web-2');
   const router = await running(web(server(one), server(two)));
   const sees = (isUp: boolean) => async (): Promise<boolean> => {
     const { backends } = await router.router.observe();
@@ -125,7 +130,8 @@ test('an instance that is not ready gets no requests, and gets some again when i
 });
 
 test('a draining instance gets nothing new, from the command as from the file, until it is ready', async () => {
-  const [one, two] = [await instance('web-1'), await instance('web-2')];
+  const one = await instance('web-1');
+  const two = await instance('web-2');
   const router = await running(web(server(one, 'drain'), server(two)));
   const answers = async (): Promise<string[]> => {
     const found = new Set<string>();
@@ -156,11 +162,9 @@ test('no instance means 503 with Retry-After', async () => {
 });
 
 test('a route covers its path and what lies below it, by whole segments; the longest wins', async () => {
-  const [login, admin, rest] = [
-    await instance('login-1'),
-    await instance('admin-1'),
-    await instance('web-1'),
-  ];
+  const login = await instance('login-1');
+  const admin = await instance('admin-1');
+  const rest = await instance('web-1');
   const backends = [
     backend('login', [server(login)]),
     backend('admin', [server(admin)]),
@@ -232,7 +236,8 @@ test('without an instance requests wait for one, and are rejected when none appe
 });
 
 test('only a limited number of requests wait, and the rest are rejected immediately without other harm', async () => {
-  const [gone, other] = [await instance('web-1'), await instance('shop-1')];
+  const gone = await instance('web-1');
+  const other = await instance('shop-1');
   await gone.crash();
   const router = await running({
     routes: [

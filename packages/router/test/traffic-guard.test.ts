@@ -29,7 +29,8 @@ const smallTable: ConfigChange = (config) => config.replace(/ size \d+k expire /
 
 /** A router with the instances `web-1` and `web-2`, whose guard has a clock that only `look` moves. */
 async function start(backend: Partial<BackendSpec> = {}, change?: ConfigChange) {
-  const [one, two] = [await new TestInstance('web-1').start(), await new TestInstance('web-2').start()];
+  const one = await new TestInstance('web-1').start();
+  const two = await new TestInstance('web-2').start();
   for (const instance of [one, two]) resources.defer(() => instance.crash());
   const router = await TestRouter.create();
   resources.defer(() => router.close());

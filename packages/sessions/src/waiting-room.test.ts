@@ -51,7 +51,9 @@ test('an error from an attempt rejects the wait', async () => {
 test('tickets are settled, lost or timed out', async () => {
   let now = 0;
   const tickets = new Tickets(() => now);
-  const [one, two, three] = [tickets.next(), tickets.next(), tickets.next()];
+  const one = tickets.next();
+  const two = tickets.next();
+  const three = tickets.next();
   const ends = [tickets.wait(one), tickets.wait(two)];
   now = 10;
   ends.push(tickets.wait(three));

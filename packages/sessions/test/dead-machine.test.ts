@@ -45,8 +45,10 @@ async function forwarding(to: FarInstance): Promise<number> {
 }
 
 test('a request forwarded to a dead host fails soon, and one at a paused instance continues', async () => {
-  const [dead, frozen] = [await farInstance('login-a', 40), await farInstance('login-b', 41)];
-  const [toDead, toFrozen] = [await forwarding(dead), await forwarding(frozen)];
+  const dead = await farInstance('login-a', 40);
+  const frozen = await farInstance('login-b', 41);
+  const toDead = await forwarding(dead);
+  const toFrozen = await forwarding(frozen);
   for (const [port, { name }] of [
     [toDead, dead],
     [toFrozen, frozen],
@@ -80,7 +82,8 @@ async function comesBack(socket: Socket): Promise<void> {
 }
 
 test('a WebSocket and an upload to a dead host fail soon, and a WebSocket at a paused instance continues', async () => {
-  const [dead, frozen] = [await farInstance('login-a', 42), await farInstance('login-b', 43)];
+  const dead = await farInstance('login-a', 42);
+  const frozen = await farInstance('login-b', 43);
   // Each case has its own server, so that no other connection reveals the host's state.
   const lost = await webSocket(await forwarding(dead));
   const kept = await webSocket(await forwarding(frozen));

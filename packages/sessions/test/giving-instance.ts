@@ -24,7 +24,8 @@ export async function givingInstance(
   id: string,
   { isPlain = false, onAsked }: GivingOptions = {},
 ): Promise<GivingInstance> {
-  const [asked, received]: [number[], string[]] = [[], []];
+  const asked: number[] = [];
+  const received: string[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       const { slots, epoch } = JSON.parse(body) as { slots?: unknown; epoch: number };

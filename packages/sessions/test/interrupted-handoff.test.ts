@@ -84,7 +84,9 @@ for (const [what, cut] of Object.entries(CUTS)) {
     await using load = new Load(cluster, USERS, 5);
     await load.more(100);
     const processes = [...cluster.processes];
-    const [source, second, target] = [all(processes[0]), all(processes[1]), all(processes[2])];
+    const source = all(processes[0]);
+    const second = all(processes[1]);
+    const target = all(processes[2]);
     const ofSecond = cluster
       .slotsOf(source)
       .filter((slot) => cluster.table.rows[slot]?.second === second.member.incarnation);

@@ -63,7 +63,8 @@ soak('sessions move to an instance of the previous release and back, under load'
   await using released = await checkOut(PREVIOUS, ['src', 'package.json', notes]);
   if (released === undefined) return t.skip(`this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
-  const [current, old] = [cluster.at(0), await cluster.add('notes-3', `${released.folder}/${notes}`)];
+  const current = cluster.at(0);
+  const old = await cluster.add('notes-3', `${released.folder}/${notes}`);
   await cluster.publish((_, row) => row);
   await using load = new Load(cluster, USERS, 5);
   await load.more(100);
@@ -79,7 +80,8 @@ soak('sessions move to an instance of the previous release and back, under load'
 
 test('an idle instance that gets SIGTERM outlasts its last table, which the routers get after it', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
-  const [leaving, other] = [cluster.at(0), cluster.at(1)];
+  const leaving = cluster.at(0);
+  const other = cluster.at(1);
   const ended = once(leaving.child, 'exit');
   leaving.child.kill('SIGTERM');
   await cluster.publish(() => ({ owner: other.member.incarnation, second: undefined }), [leaving]);

@@ -142,7 +142,8 @@ test("a handler gets its user's session, and runs without one if the request nam
 });
 
 test('10 MB of sessions are handed off at once', async (t) => {
-  const [one, two] = [await taking<string>(t, 'one'), await taking<string>(t, 'two')];
+  const one = await taking<string>(t, 'one');
+  const two = await taking<string>(t, 'two');
   const first = owning(NO_TABLE, one.incarnation, [one, two]);
   await tell(first, [one, two]);
   const users = Array.from({ length: 20 }, (_, n) => `user-${n}`);

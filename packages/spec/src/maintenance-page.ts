@@ -15,7 +15,8 @@ export const MOST_PAGE_LENGTH = 32_000;
 export async function withPageText(app: App, folder: string): Promise<App> {
   const { pageFile, ...settings } = app.maintenance ?? {};
   if (pageFile === undefined) return app;
-  const [path, where] = [resolve(folder, pageFile), 'maintenance.page'];
+  const path = resolve(folder, pageFile);
+  const where = 'maintenance.page';
   const page = fileText(await readNamedFile(path, where));
   if (page === undefined || page.includes('\0'))
     throw new UserError(`${where}: ${path} is not UTF-8 text. Save it as UTF-8.`);

@@ -147,7 +147,8 @@ export async function authenticate(
     scramble = newScramble();
     channel.write(packet(sequence, authSwitchPayload(scramble)));
     const response = await channel.read();
-    [token, sequence] = [response.subarray(HEADER), response.readUInt8(3) + 1];
+    token = response.subarray(HEADER);
+    sequence = response.readUInt8(3) + 1;
     password = matching();
   }
   if (password === undefined) throw new LoginRefused(accessDenied(login.user), sequence);

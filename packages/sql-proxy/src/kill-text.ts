@@ -31,7 +31,8 @@ export function killSql({ scope }: Pick<Kill, 'scope'>, id: number): string {
 
 /** Makes every kill in a command soft, and translates the ids that are plain numbers. */
 export function softened(sql: string, hasEscapes: boolean, translate: (id: number) => number): string {
-  let [result, at] = ['', 0];
+  let result = '';
+  let at = 0;
   for (const { 0: found, 1: scope = '', 2: id = '', index } of masked(sql, hasEscapes).matchAll(KILL)) {
     result += `${sql.slice(at, index)}KILL SOFT ${scope} ${/\d/.test(id) ? translate(Number(id)) : id}`;
     at = index + found.length;

@@ -40,7 +40,8 @@ function killOne(
   kill: Kill & { id: number },
   host: SessionHost,
 ): ClientCommand | Promise<Buffer> {
-  const [victim, id] = [host.find(kill.id), idBeside(killer, kill.id, host)];
+  const victim = host.find(kill.id);
+  const id = idBeside(killer, kill.id, host);
   if (victim !== undefined && victim !== killer) return killOther(killer, victim, kill, host);
   if (id === NOBODY) throw unknownThread(kill.id);
   killer.isKilled ||= victim === killer && kill.scope === 'CONNECTION';

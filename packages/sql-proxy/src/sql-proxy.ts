@@ -76,7 +76,9 @@ export class SqlProxy implements SessionHost {
 
   constructor(options: SqlProxyOptions) {
     const { routes, passwords, primaryWait, clock, log } = options;
-    [this.routes, this.passwords, this.#options] = [routes, passwords, options];
+    this.routes = routes;
+    this.passwords = passwords;
+    this.#options = options;
     this.clock = clock;
     this.waiting = new WaitingRoom({
       limit: primaryWait,

@@ -40,7 +40,8 @@ export class ProxiedServer {
   #access: Access = 'open';
 
   private constructor(server: TestServer, admin: Connection, isEncrypted: boolean) {
-    [this.server, this.admin] = [server, admin];
+    this.server = server;
+    this.admin = admin;
     const shared = { clock: () => this.now, log: (line: string) => void this.logged.push(line) };
     const routes = new Routes({ sourceAt: () => this.feed, ...shared });
     const passwords = (user: string) =>

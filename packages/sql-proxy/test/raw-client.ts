@@ -37,7 +37,9 @@ export class RawClient {
   id = 0;
 
   private constructor(socket: Socket, account: Account, options: ClientOptions) {
-    [this.socket, this.#account, this.#options] = [socket, account, options];
+    this.socket = socket;
+    this.#account = account;
+    this.#options = options;
     socket.on('data', (chunk: Buffer) => {
       this.#received.push(chunk);
       this.#size += chunk.length;

@@ -16,7 +16,9 @@ import { until } from '@holdfast/testing/command';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
 import { bytes, Closed, describe, int32, RawClient } from './raw-client.ts';
 
-let [proxied, client, folder] = [] as unknown as [ProxiedServer, RawClient, string];
+let proxied: ProxiedServer;
+let client: RawClient;
+let folder: string;
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'holdfast-proxy-'));
   const pem = join(folder, 'server.pem');
@@ -208,7 +210,8 @@ test("a sequence's previous value is never read as NULL, not even by a default o
   await proxied.admin.query(
     `CREATE SEQUENCE s; CREATE PROCEDURE p() INSERT INTO t VALUES (IFNULL(LASTVAL(s), 0))`,
   );
-  const [caller, inserter] = [await proxied.open(), await proxied.open()];
+  const caller = await proxied.open();
+  const inserter = await proxied.open();
   for (const one of [caller, inserter]) await one.query('DO NEXTVAL(s)');
   await proxied.move();
   await assert.rejects(caller.query('CALL p()'), Closed);
@@ -284,10 +287,8 @@ test('a driver can compress, and a capability that the proxy lacks is refused by
 
 test("a client gets the reports that it has asked for, and not the proxy's", async () => {
   const sql = `SET time_zone = '+01:00'; BEGIN; INSERT INTO t VALUES (1); ROLLBACK; USE app`;
-  const [direct, own] = [
-    await RawClient.open(proxied.server.port, ACCOUNT, { tracksSession: true }),
-    await proxied.open({ tracksSession: true }),
-  ];
+  const direct = await RawClient.open(proxied.server.port, ACCOUNT, { tracksSession: true });
+  const own = await proxied.open({ tracksSession: true });
   const expected = describe(await direct.query(sql));
   assert.match(expected, /time_zone/);
   assert.equal(describe(await own.query(sql)), expected);
@@ -296,7 +297,8 @@ test("a client gets the reports that it has asked for, and not the proxy's", asy
 test('a service that leaks prepared statements leaves some for the others', async (t) => {
   await proxied.admin.query('SET GLOBAL max_prepared_stmt_count = 1200');
   t.after(() => proxied.admin.query('SET GLOBAL max_prepared_stmt_count = DEFAULT'));
-  let [held, response] = [-1, ''];
+  let held = -1;
+  let response = '';
   for (; !response.startsWith('error'); held += 1)
     response = describe(await client.run(bytes([0x16], 'SELECT 1')));
   assert.match(response, /^error 1461 .*its share/);
@@ -327,7 +329,8 @@ test('without a primary, logins succeed, statements get an error that says so, a
     proxied.proxy.sessions.every(({ server }) => server === undefined),
   );
   leaver.send(bytes([3], 'INSERT INTO t VALUES (1)'));
-  const [statement, login] = [client.value('INSERT INTO t VALUES (2)'), proxied.open()];
+  const statement = client.value('INSERT INTO t VALUES (2)');
+  const login = proxied.open();
   const newcomer = await login;
   const first = newcomer.value('SELECT 1');
   await waits(3);
@@ -355,7 +358,8 @@ test('only so many connections wait', async (t) => {
 });
 
 test("KILL with the client's id cancels its own query after a move, and is soft", async () => {
-  const [killer, bystander] = [await proxied.open(), await proxied.open()];
+  const killer = await proxied.open();
+  const bystander = await proxied.open();
   await proxied.move();
   const prepared = (await killer.run(bytes([0x16], 'KILL QUERY ?')))[0]?.subarray(1, 5) ?? '';
   await proxied.admin.query(`SET GLOBAL log_output = 'TABLE', general_log = ON`);

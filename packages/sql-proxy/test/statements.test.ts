@@ -46,10 +46,11 @@ async function examined(statement: string, run: () => Promise<unknown>) {
       { span: 1e9, limit: 99 },
       { now: Date.now(), schemaChangedAt: 0 },
     ).queries.find((one) => one.statement === statement && one.plan);
-  await until(
-    statement,
-    async () => (await run(), await proxied.proxy.recorder?.flush(), find() !== undefined),
-  );
+  await until(statement, async () => {
+    await run();
+    await proxied.proxy.recorder?.flush();
+    return find() !== undefined;
+  });
   const { plan, rowsExamined, isEstimated } = find() ?? assert.fail();
   return [plan?.[0]?.key, rowsExamined, isEstimated];
 }
@@ -152,7 +153,9 @@ test('a statement whose client gives up is counted', async (t) => {
 });
 
 test('a blocked schema change ends with its client, and can be cancelled in a pause', async (t) => {
-  const [holder, leaver, cancelled] = [await open(t), await open(t), await open(t)];
+  const holder = await open(t);
+  const leaver = await open(t);
+  const cancelled = await open(t);
   const isOn = async ({ threadId }: Connection, text: string): Promise<boolean> =>
     (await proxied.running()).some(({ id, info }) => id === threadId && (info ?? '').includes(text));
   await holder.query('BEGIN');
@@ -170,11 +173,9 @@ test('a blocked schema change ends with its client, and can be cancelled in a pa
 });
 
 test("a blocked schema change lets readers through, keeps the session's own limit, and leaves no setting", async (t) => {
-  const [holder, migrator, reader] = [
-    await open(t),
-    await open(t, { multipleStatements: true }),
-    await open(t),
-  ];
+  const holder = await open(t);
+  const migrator = await open(t, { multipleStatements: true });
+  const reader = await open(t);
   await holder.query('BEGIN');
   await holder.query('SELECT id FROM t LIMIT 1');
   await migrator.query('SET lock_wait_timeout = 1');

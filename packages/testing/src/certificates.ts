@@ -25,7 +25,8 @@ export async function makeCertificate(
 ): Promise<TestCertificate> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-certificate-'));
   try {
-    const [keyFile, file] = [join(folder, 'key'), join(folder, 'certificate')];
+    const keyFile = join(folder, 'key');
+    const file = join(folder, 'certificate');
     const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
     const about = ['-subj', `/CN=${name}`, '-addext', `subjectAltName=${names}`];
     const files = ['-keyout', keyFile, '-out', file, '-days', String(days)];

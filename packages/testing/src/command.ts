@@ -40,7 +40,9 @@ export function startVerb(
   });
   const { pid } = child;
   if (pid === undefined) throw new Error(`${process.execPath} could not be started`);
-  let [stdout, stderr, both] = ['', '', ''];
+  let stdout = '';
+  let stderr = '';
+  let both = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     stdout += text;
     both += text;

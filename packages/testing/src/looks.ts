@@ -20,7 +20,8 @@ export class Looks {
   /** Waits until the next poll is due. */
   async next(): Promise<void> {
     const now = performance.now();
-    const [waited, took] = [now - this.#began, now - this.#polled];
+    const waited = now - this.#began;
+    const took = now - this.#polled;
     const usual = this.#interval ?? Math.min(LATEST_MS, Math.max(SOONEST_MS, waited / 10));
     await delay(Math.max(usual, Math.min(4 * took, waited / 5, AFTER_SLOW_MS)));
     this.#polled = performance.now();

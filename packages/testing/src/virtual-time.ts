@@ -192,7 +192,8 @@ export class VirtualTime implements Disposable {
 
   /** Returns the index of the earlier of a heap node's two children. */
   #below(at: number): number {
-    const [left, right] = [this.#events[2 * at + 1], this.#events[2 * at + 2]];
+    const left = this.#events[2 * at + 1];
+    const right = this.#events[2 * at + 2];
     return 2 * at + (left !== undefined && right !== undefined && isBefore(right, left) ? 2 : 1);
   }
 }

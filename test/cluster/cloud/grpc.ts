@@ -7,7 +7,8 @@ import { buffer } from 'node:stream/consumers';
 export type Fields = ReadonlyMap<number, string>;
 export type Method = (request: Fields) => Buffer[] | Promise<Buffer[]>;
 
-const [INTERNAL, UNIMPLEMENTED] = [13, 12];
+const INTERNAL = 13;
+const UNIMPLEMENTED = 12;
 
 function varint(value: number): Buffer {
   return value < 128
@@ -30,7 +31,8 @@ function decode(message: Buffer): Fields {
     return byte < 128 ? byte : byte - 128 + 128 * next();
   };
   while (at < message.length) {
-    const [tag, value] = [next(), next()];
+    const tag = next();
+    const value = next();
     fields.set(tag >> 3, tag % 8 === 2 ? message.toString('utf8', at, (at += value)) : String(value));
   }
   return fields;

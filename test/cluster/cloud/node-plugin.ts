@@ -38,7 +38,8 @@ async function unmount(target = ''): Promise<Buffer[]> {
 
 /** XFS can grow without CAP_SYS_RESOURCE, unlike ext4. It gets ext4's `lost+found`, which MariaDB would take for a schema. */
 async function stage(request: Fields): Promise<Buffer[]> {
-  const [disk, target = ''] = [volumeOf(request), request.get(3)];
+  const disk = volumeOf(request);
+  const target = request.get(3) ?? '';
   if (await isMounted(target)) return [];
   if ((await run('losetup', '--associated', disk)) !== '')
     throw new Error('another node has mounted this disk');

@@ -40,7 +40,9 @@ export class ArchiveClock {
   /** Takes the time from the archive's last entry. Only the first call counts, so that the time never goes back. */
   continueAfter({ time, clock }: Pick<EntryHeader, 'time' | 'clock'>): void {
     if (this.#isContinued) return;
-    [this.#isContinued, this.#jumps, this.#last] = [true, clock?.jumps ?? [], time];
+    this.#isContinued = true;
+    this.#jumps = clock?.jumps ?? [];
+    this.#last = time;
     const { wall, steady } = this.#read();
     // After a reboot, or on another machine, a jump forwards cannot be told from downtime.
     const isSameBoot = clock?.boot === this.#clocks.boot() && clock.origin + steady > time - MIN_JUMP;
@@ -70,7 +72,8 @@ export class ArchiveClock {
   /** The process can be suspended between the two clocks, which would look like a jump. */
   #read(): Record<'wall' | 'steady', number> {
     for (;;) {
-      const [wall, steady] = [this.#clocks.wall(), this.#clocks.steady()];
+      const wall = this.#clocks.wall();
+      const steady = this.#clocks.steady();
       if (Math.abs(this.#clocks.wall() - wall) < MIN_JUMP / 4) return { wall, steady };
     }
   }

@@ -69,7 +69,9 @@ export class Archive {
   readonly #entries: StoredEntries;
 
   constructor(store: ObjectStore, keys: ArchiveKeys, clock: ArchiveClock = new ArchiveClock()) {
-    [this.store, this.keys, this.clock] = [store, keys, clock];
+    this.store = store;
+    this.keys = keys;
+    this.clock = clock;
     this.#entries = new StoredEntries(store);
   }
 

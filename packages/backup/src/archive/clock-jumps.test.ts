@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { ArchiveClock } from './archive-clock.ts';
 import { archiveTimes, clockTime, MAX_JUMPS, type Jump } from './clock-jumps.ts';
 
-const [HOUR, DAY] = [3_600_000, 86_400_000];
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 
 test('a jump that is reverted within an hour changes no time', () => {
   for (const skew of [2 * HOUR, -2 * HOUR]) {

@@ -109,7 +109,9 @@ class Story {
     const possible = this.moments.filter(({ isRestorable }) => isRestorable);
     const { time, rows } = possible[choice % possible.length] ?? assert.fail();
     const from = await (await History.read(this.archive)).at(time);
-    [this.#rows, this.#sequence, this.#hasBase] = [rows, this.#sequence + 1_000, true];
+    this.#rows = rows;
+    this.#sequence = this.#sequence + 1_000;
+    this.#hasBase = true;
     await this.#append([{ kind: 'segment', time: this.now, position: this.#position, from }]);
   }
 
@@ -206,7 +208,8 @@ test('a time within an entry has only the earlier transactions, and one outside 
 
 test('no changed, cut, swapped or missing entry gives a wrong state', async () => {
   const story = await Story.of(['write', 'write', 'write']);
-  const [name, { objects }] = [entryName(4), story.store];
+  const name = entryName(4);
+  const { objects } = story.store;
   const intact = objects.get(name) ?? assert.fail();
   const variants = [
     objects.get(entryName(3)) ?? assert.fail(),

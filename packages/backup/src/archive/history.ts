@@ -41,8 +41,11 @@ export class History {
   readonly holes: readonly Hole[];
 
   private constructor(archive: Archive, head: Entry, found: Pick<History, 'first' | 'bases' | 'holes'>) {
-    [this.archive, this.head] = [archive, head];
-    [this.first, this.bases, this.holes] = [found.first, found.bases, found.holes];
+    this.archive = archive;
+    this.head = head;
+    this.first = found.first;
+    this.bases = found.bases;
+    this.holes = found.holes;
   }
 
   /**
@@ -142,8 +145,10 @@ export class History {
     while (low <= high) {
       const middle = Math.floor((low + high) / 2);
       const entry = await this.atOrBefore(middle, low);
-      if (entry !== undefined && hasReached(entry)) [found, high] = [entry, entry.number - 1];
-      else low = middle + 1;
+      if (entry !== undefined && hasReached(entry)) {
+        found = entry;
+        high = entry.number - 1;
+      } else low = middle + 1;
     }
     return found;
   }

@@ -62,7 +62,8 @@ export async function findMissing(history: History, since: Base | undefined): Pr
 async function storedRanges({ store }: Archive, after: number): Promise<Range[]> {
   const ranges: { first: number; last: number }[] = [];
   for await (const name of store.list('log', entryName(after))) {
-    const [number, run] = [numberIn(name), ranges.at(-1)];
+    const number = numberIn(name);
+    const run = ranges.at(-1);
     if (run?.last === number - 1) run.last = number;
     else if (number > 0) ranges.push({ first: number, last: number });
   }
@@ -122,7 +123,8 @@ export async function* baseContent(
   base: Base,
   onBytes?: (bytes: number) => void,
 ): AsyncGenerator<Uint8Array, void> {
-  const [name, hash] = [baseNames(base.id).data, createHash('sha256')];
+  const name = baseNames(base.id).data;
+  const hash = createHash('sha256');
   let bytes = 0;
   yield* archive.opened(name, (chunk) => {
     hash.update(chunk);

@@ -39,7 +39,8 @@ for (let number = 1; number <= LAST; number += 1) {
 await addBase(original, 1);
 
 async function addBase(store: MemoryStore, entry: number): Promise<void> {
-  const [id, time] = [String(entry).padStart(5, '0'), entry * MERGE_AFTER];
+  const id = String(entry).padStart(5, '0');
+  const time = entry * MERGE_AFTER;
   const about = {
     id,
     entry,

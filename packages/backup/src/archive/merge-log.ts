@@ -23,7 +23,8 @@ export class LogMerger {
   #time: number | undefined;
 
   constructor(archive: Archive, app: string) {
-    [this.#archive, this.#app] = [archive, app];
+    this.#archive = archive;
+    this.#app = app;
   }
 
   /**
@@ -40,7 +41,8 @@ export class LogMerger {
     if (head.time - this.#time < MERGE_AFTER) return false;
     if (await isHeld(archive, now)) throw new OperationError('a restore is reading the archive');
     await mergeRange(archive, this.#app, range, signal);
-    [this.#next, this.#time] = [rangeOf(range.last + 1), undefined];
+    this.#next = rangeOf(range.last + 1);
+    this.#time = undefined;
     return true;
   }
 

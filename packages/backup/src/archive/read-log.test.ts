@@ -6,7 +6,8 @@ import { entriesOf } from './read-log.ts';
 
 /** Reads entries from an archive whose open requests are all answered at once, and returns how many each round trip had. */
 async function roundTrips(count: number, bytes: number, concurrency?: number): Promise<number[]> {
-  const [waiting, trips]: [(() => void)[], number[]] = [[], []];
+  const waiting: (() => void)[] = [];
+  const trips: number[] = [];
   const open = async (number: number): Promise<object> => {
     if (waiting.length === 0)
       void tick().then(() => trips.push(waiting.splice(0).map((answer) => answer()).length));

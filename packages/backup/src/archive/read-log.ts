@@ -87,7 +87,8 @@ export interface LogEvent {
 
 /** Yields an entry's events, several at a time. */
 export async function* eventsOf({ log }: OpenEntry): AsyncGenerator<LogEvent[], void> {
-  const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+  const splitter = new EventSplitter();
+  const tracker = new TransactionTracker();
   let skip = MAGIC.length;
   for await (const chunk of log) {
     yield splitter.push(chunk.subarray(skip)).map((event) => ({ event, ...tracker.add(event) }));

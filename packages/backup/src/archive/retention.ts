@@ -150,7 +150,8 @@ async function* numberedBelow(
 export async function isHeld({ store, seenHolds }: Archive, now: number): Promise<boolean> {
   const names = new Set<string>();
   for await (const name of store.list('hold')) names.add(name);
-  let [isAnyValid, mayRemove] = [false, true];
+  let isAnyValid = false;
+  let mayRemove = true;
   for (const name of names) {
     const seenAt = seenHolds.getOrInsert(name, now);
     if (now - seenAt < HOLD.expiry && !name.endsWith(ENDED) && !names.has(name + ENDED)) isAnyValid = true;

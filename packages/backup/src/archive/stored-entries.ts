@@ -39,7 +39,8 @@ export class StoredEntries {
 
   /** A merged object is created before its entries are deleted, so it is looked for last, and no merge can hide an entry. */
   async read(number: number): Promise<AsyncIterable<Uint8Array> | undefined> {
-    const [name, { first }] = [entryName(number), rangeOf(number)];
+    const name = entryName(number);
+    const { first } = rangeOf(number);
     const early = this.#isLikelyMerged(first) ? (await this.#load(first))?.get(name) : undefined;
     if (early !== undefined) return streamOf(early);
     const own = await this.#store.read(name);

@@ -69,7 +69,8 @@ export function describeLastGap(
   windows: readonly RestorableWindow[],
   clock: ArchiveClock,
 ): string | undefined {
-  const [before, last] = [windows.at(-2), windows.at(-1)];
+  const before = windows.at(-2);
+  const last = windows.at(-1);
   if (last?.gap === undefined) return undefined;
   const since = before === undefined ? 'before' : `from ${timeText(clock.shown(before.until))} to`;
   return `${since} ${timeText(clock.shown(last.from))}: ${last.gap}`;

@@ -53,7 +53,8 @@ export async function changeClaim(
 
 /** Returns a token that is stored and may be used. The last entry's stays valid, because the next one may never be written. */
 export async function newToken(store: ClaimStore, ownHead: Entry | undefined): Promise<string> {
-  const [token, host] = [randomBytes(8).toString('hex'), await store.host()];
+  const token = randomBytes(8).toString('hex');
+  const host = await store.host();
   const used = ownHead?.token === undefined ? [] : [ownHead.token];
   await changeClaim(store, ({ tokens }) => ({
     tokens: [...tokens.filter((one) => !used.includes(one)), ...used, token].slice(-KEPT_TOKENS),

@@ -65,7 +65,10 @@ export class BackupService {
     clock: ArchiveClock = new ArchiveClock(),
     open: () => Promise<Archive> = () => openArchive(installation, {}, { clock }),
   ) {
-    [this.#installation, this.#log, this.#clock, this.#openArchive] = [installation, log, clock, open];
+    this.#installation = installation;
+    this.#log = log;
+    this.#clock = clock;
+    this.#openArchive = open;
     this.#startedAt = clock.uptime;
   }
 
@@ -93,9 +96,15 @@ export class BackupService {
   }
 
   async #runSession(archive: Archive, signal: AbortSignal): Promise<void> {
-    const [installation, log, now] = [this.#installation, this.#log, (): number => this.#clock.now()];
-    const [writer, { claim }] = [await installation.writer(), installation];
-    const onWatch = (): void => void ([this.#isWatching, this.#refusal] = [true, undefined]);
+    const installation = this.#installation;
+    const log = this.#log;
+    const now = (): number => this.#clock.now();
+    const writer = await installation.writer();
+    const { claim } = installation;
+    const onWatch = (): void => {
+      this.#isWatching = true;
+      this.#refusal = undefined;
+    };
     const { head, ...admission } = await admitWriter(archive, installation, { signal, onWatch }).finally(
       () => (this.#isWatching = false),
     );
@@ -193,7 +202,8 @@ export class BackupService {
       await this.#current(TIMING.flush).catch((error: unknown) => (this.#refusal ??= messageOf(error)));
     }
     await this.#catchUp();
-    const [requests, elapsed] = [archive?.store.requestCount, this.#clock.uptime - this.#openedAt];
+    const requests = archive?.store.requestCount;
+    const elapsed = this.#clock.uptime - this.#openedAt;
     return { ...this.status(), ...defined({ requestsPerMonth: perMonth(requests, elapsed) }) };
   }
 
@@ -227,7 +237,8 @@ export class BackupService {
   async flush(within?: number): Promise<number> {
     const timeout = within ?? TIMING.flush;
     const { archiver, state } = await this.#current(timeout);
-    const [time, failedBefore] = [this.#clock.now(), archiver.failedWrites];
+    const time = this.#clock.now();
+    const failedBefore = archiver.failedWrites;
     await state.store(true);
     archiver.flush(time);
     // An entry that is later than `time` proves nothing, because the poll that it is from may have begun earlier.

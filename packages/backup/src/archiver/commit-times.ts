@@ -29,7 +29,9 @@ export class CommitTimes {
 
   /** @param start the time of the archive's last entry */
   constructor(clock: ArchiveClock, start: number) {
-    [this.#clock, this.#last, this.#known] = [clock, start, { time: start }];
+    this.#clock = clock;
+    this.#last = start;
+    this.#known = { time: start };
   }
 
   /** The latest time that was given out, or at which the server had nothing more. */
@@ -57,12 +59,14 @@ export class CommitTimes {
 
   /** Records that the server had nothing more at a time. */
   complete(time: number, serverTime: number): void {
-    [this.completeUntil, this.#last] = [time, Math.max(this.#last, time)];
+    this.completeUntil = time;
+    this.#last = Math.max(this.#last, time);
     this.#known = { time, offset: this.#offsetOf(serverTime) };
   }
 
   #offsetOf(serverTime: number): number {
-    const [now, { skew }] = [this.#clock.now(), this.#clock];
+    const now = this.#clock.now();
+    const { skew } = this.#clock;
     const offset = now - serverTime;
     return Math.abs(offset + skew) < LIMITS.agreement ? -skew : offset;
   }

@@ -67,7 +67,8 @@ export class LogArchiver {
 
   constructor(deps: ArchiverDependencies, head: Entry | undefined) {
     this.#deps = deps;
-    [this.head, this.volumes] = [head, head?.volumes];
+    this.head = head;
+    this.volumes = head?.volumes;
     const restoredPoint: FollowerDependencies['restoredPoint'] = (restore) =>
       deps.archive.note(restoreName(restore), pointSchema).catch(unlessDamaged);
     this.follower = new LogFollower({ ...deps, clock: deps.archive.clock, restoredPoint }, head);
@@ -131,7 +132,8 @@ export class LogArchiver {
     try {
       const { found, isAtEnd } = await this.follower.poll();
       this.#pending.push(...found);
-      [this.#problems.read, this.refusal] = [undefined, undefined];
+      this.#problems.read = undefined;
+      this.refusal = undefined;
       if (!isAtEnd) return 0;
       return isIdle(found) && this.#deps.archive.clock.now() - this.#sentAt > TIMING.retry
         ? TIMING.idlePoll
@@ -245,15 +247,14 @@ export class LogArchiver {
     else if (entry.gap !== undefined)
       log(`the archive has a gap, which a new base backup ends: ${entry.gap}`, 'warn');
     this.#pending.splice(0, items.length);
-    [this.failedWrites, this.#hasWritten] = [0, true];
+    this.failedWrites = 0;
+    this.#hasWritten = true;
     // A backlog is written without pauses.
     const hasBacklog = (this.#pending[0]?.time ?? Infinity) < startedAt;
-    [this.head, this.#unsent, this.#sentAt, this.#problems.write] = [
-      entry,
-      undefined,
-      hasBacklog ? 0 : startedAt,
-      undefined,
-    ];
+    this.head = entry;
+    this.#unsent = undefined;
+    this.#sentAt = hasBacklog ? 0 : startedAt;
+    this.#problems.write = undefined;
   }
 }
 
@@ -275,9 +276,11 @@ async function* largeTransaction(
   progress: (text: string) => void,
 ): AsyncGenerator<Buffer, void> {
   const { server, content, size, beforeRestore, position } = item;
-  const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+  const splitter = new EventSplitter();
+  const tracker = new TransactionTracker();
   const over = new AbortController();
-  let [isSame, read] = [false, 0];
+  let isSame = false;
+  let read = 0;
   try {
     const request = { ...(content as LogOffset), size, beforeRestore };
     for await (const chunk of (await server.readEvents(request, over.signal)) as AsyncIterable<Buffer>) {

@@ -175,7 +175,8 @@ export class LogFollower {
       [this.primary] = answer;
       return answer;
     } catch {
-      [this.primary, this.#cursor] = [undefined, undefined];
+      this.primary = undefined;
+      this.#cursor = undefined;
       const { scan } = this.#poll;
       if (scan === undefined)
         throw new OperationError(['no primary of the database responds', ...problems].join('; '));
@@ -200,7 +201,8 @@ export class LogFollower {
     }));
     if (found.some(({ changesSchema }) => changesSchema)) this.schemaChangedAt = this.#deps.clock.now();
     this.position = found.at(-1)?.position ?? this.position;
-    [this.#brokenSince, this.#verdict] = [undefined, undefined];
+    this.#brokenSince = undefined;
+    this.#verdict = undefined;
     if (!isAtEnd || startedAt === undefined) return { found, isAtEnd: false };
     this.#times.complete(startedAt, clock);
     return { found, isAtEnd };
@@ -208,7 +210,8 @@ export class LogFollower {
 
   async #repair(primary: BackupServer, { first, last }: Broken, startedAt: number): Promise<Progress> {
     const after = this.position;
-    [this.#cursor, this.source] = [undefined, this.source + 1];
+    this.#cursor = undefined;
+    this.source = this.source + 1;
     if (last === undefined) throw new OperationError(`${primary.id} writes no binary log yet`);
     if (after === undefined) return this.#begin({ position: last, gap: this.#deps.gap });
     const restored = await this.#followRestore(after, last);
@@ -270,7 +273,9 @@ export class LogFollower {
   }
 
   #begin(segment: Omit<NewSegment, 'kind' | 'time'>): Progress {
-    [this.position, this.#brokenSince, this.#verdict] = [segment.position, undefined, undefined];
+    this.position = segment.position;
+    this.#brokenSince = undefined;
+    this.#verdict = undefined;
     return { found: [{ kind: 'segment', time: this.#times.next(), ...segment }], isAtEnd: false };
   }
 }

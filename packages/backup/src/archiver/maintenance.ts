@@ -91,7 +91,8 @@ export class Maintenance {
   }
 
   get #followsFailover(): boolean {
-    const [{ archiver, now }, lastBase] = [this.#deps, this.known?.lastBase];
+    const { archiver, now } = this.#deps;
+    const lastBase = this.known?.lastBase;
     return (
       lastBase !== undefined &&
       followsFailover(archiver.head?.totals, lastBase, archiver.follower.primary?.id, now())
@@ -112,7 +113,10 @@ export class Maintenance {
     const omitted = await primary
       .omitted({ database: installation.settings.database })
       .catch(() => undefined);
-    if (omitted !== undefined) [this.omitted, this.#omittedAt] = [omitted, at];
+    if (omitted !== undefined) {
+      this.omitted = omitted;
+      this.#omittedAt = at;
+    }
   }
 
   /** Resolves with a base backup that began after this call. */
@@ -155,7 +159,8 @@ export class Maintenance {
     else if (await this.#mayBegin(known)) await this.#base(signal);
     // An owed base backup that waits for another attempt has not stopped failing.
     else return;
-    [this.baseFailure, this.#failures] = [undefined, 0];
+    this.baseFailure = undefined;
+    this.#failures = 0;
   }
 
   async #routine(known: Known, signal: AbortSignal): Promise<void> {
@@ -310,7 +315,8 @@ export class Maintenance {
   /** It gives way to a base backup that is owed or requested, and begins again afterwards. */
   async #verify(stop: AbortSignal): Promise<void> {
     const { installation, archive, now, log } = this.#deps;
-    const [before, yielded] = [this.#verifiedAt, new AbortController()];
+    const before = this.#verifiedAt;
+    const yielded = new AbortController();
     this.#verifiedAt = now();
     const watch = setInterval(
       () => (this.owesBase || this.#requests.length > 0) && yielded.abort(),

@@ -77,7 +77,8 @@ function beginning(
   common: Common,
   first: NewSegment,
 ): NonNullable<ReturnType<typeof nextEntry>> {
-  const [{ kind: _, ...begin }, { number }] = [first, common];
+  const { kind: _, ...begin } = first;
+  const { number } = common;
   const totals = totalsOf(head, number, begin.time, []);
   return {
     header: { ...common, segment: number, ...begin, totals, settings: head?.settings },
@@ -118,7 +119,8 @@ function settingsOf(items: readonly FollowedBatch[]): EntryHeader['settings'] {
 
 function untimedPeriod(items: readonly FollowedBatch[]): EntryHeader['untimed'] {
   const untimed = items.filter(({ earliest }) => earliest !== undefined);
-  const [since, until] = [untimed[0]?.earliest, untimed.at(-1)?.time];
+  const since = untimed[0]?.earliest;
+  const until = untimed.at(-1)?.time;
   return since === undefined || until === undefined ? undefined : [since, until];
 }
 

@@ -20,11 +20,9 @@ export class RetentionRuns {
   }
 
   ended(now: number, problem: string | undefined): void {
-    [this.#lastAt, this.#problem, this.#failures] = [
-      now,
-      problem,
-      problem === undefined ? 0 : this.#failures + 1,
-    ];
+    this.#lastAt = now;
+    this.#problem = problem;
+    this.#failures = problem === undefined ? 0 : this.#failures + 1;
   }
 
   makeDue(): void {

@@ -18,14 +18,17 @@ export class StateKeeper {
   problem: string | undefined;
 
   constructor(installation: Installation, archive: Archive, archiver: LogArchiver) {
-    [this.#installation, this.#archive, this.#archiver] = [installation, archive, archiver];
+    this.#installation = installation;
+    this.#archive = archive;
+    this.#archiver = archiver;
   }
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
         await this.store();
-        [this.problem, this.#failingSince] = [undefined, undefined];
+        this.problem = undefined;
+        this.#failingSince = undefined;
       } catch (error) {
         this.#failingSince ??= performance.now();
         if (performance.now() - this.#failingSince > TIMING.patience) this.problem = messageOf(error);
@@ -51,7 +54,8 @@ export class StateKeeper {
     if (!isDue(this.#stored, next, isForced)) return;
     const name = stateName((this.#archiver.head?.number ?? 0) + 1, next.all);
     await this.#archive.writeState(name, state);
-    [this.#stored, this.#archiver.state] = [next, name];
+    this.#stored = next;
+    this.#archiver.state = name;
   }
 }
 

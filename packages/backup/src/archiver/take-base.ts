@@ -28,7 +28,8 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
   const startedAt = now();
   archiver.hurry(startedAt);
   await catchUp(request, startedAt, () => archiver.archivedUntil >= startedAt);
-  const [{ head }, { primary, source }] = [archiver, follower];
+  const { head } = archiver;
+  const { primary, source } = follower;
   if (head === undefined || primary === undefined)
     throw new OperationError('no primary of the database responds');
   const id = compactTime(startedAt);
@@ -94,7 +95,8 @@ async function upload(
   { archive, expectedBytes, onBytes, signal }: BaseRequest,
 ): Promise<Pick<Base, 'bytes' | 'sha256'> & { readonly read: number }> {
   const hash = createHash('sha256');
-  let [read, bytes] = [0, 0];
+  let read = 0;
+  let bytes = 0;
   const source = tapped(stream, (chunk) => onBytes((read += chunk.length)));
   const stored = tapped(archive.sealed(source), (chunk) => {
     hash.update(chunk);

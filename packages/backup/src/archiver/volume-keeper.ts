@@ -49,7 +49,8 @@ export class VolumeKeeper {
   #sweep: Sweep | undefined;
 
   constructor(deps: Omit<MaintenanceDependencies, 'reopen'>, maintenance: Pick<Maintenance, 'known'>) {
-    [this.#deps, this.#maintenance] = [deps, maintenance];
+    this.#deps = deps;
+    this.#maintenance = maintenance;
   }
 
   get #all(): Followed[] {
@@ -125,7 +126,9 @@ export class VolumeKeeper {
 
   async #list(signal: AbortSignal): Promise<void> {
     const { installation, now } = this.#deps;
-    const [{ volumes, settings }, requests, at] = [installation, this.#requests.splice(0), now()];
+    const { volumes, settings } = installation;
+    const requests = this.#requests.splice(0);
+    const at = now();
     try {
       const ids = await this.#attempt(this.#listing, signal, async () => {
         const found = await volumes.list(signal);
@@ -216,7 +219,8 @@ export class VolumeKeeper {
 
   async #take(one: Followed, requested: Round['kind']): Promise<TakenSnapshot> {
     const { installation, now } = this.#deps;
-    const [at, kind] = [now(), this.#isInDoubt(one) ? 'repair' : requested];
+    const at = now();
+    const kind = this.#isInDoubt(one) ? 'repair' : requested;
     const staysOpen = installation.settings.snapshots === undefined && one.unusedSince === undefined;
     one.running += 1;
     return this.#attempt(one, one.signal, async () => {
@@ -248,7 +252,8 @@ export class VolumeKeeper {
     attempts.triedAt = now();
     try {
       const result = await work();
-      [attempts.failure, attempts.failures] = [undefined, 0];
+      attempts.failure = undefined;
+      attempts.failures = 0;
       return result;
     } catch (error) {
       if (signal.aborted) throw new Error('the backup process has restarted', { cause: error });

@@ -51,7 +51,8 @@ export async function describeRows(session: ServerSession, table: string): Promi
 }
 
 function columnOf(row: ServerRow): CopiedColumn {
-  const [name, type] = [quotedName(String(row['name'])), String(row['type'])];
+  const name = quotedName(String(row['name']));
+  const type = String(row['type']);
   const plain = { name, expression: name, isBytes: false, isNumber: false };
   // A DOUBLE is printed with all the digits that tell it from its neighbors.
   if (/^(?:float|double)$/.test(type)) return { ...plain, expression: `CAST(${name} AS DOUBLE)` };
@@ -108,7 +109,8 @@ class Batch {
   #variables = 0;
 
   constructor(connection: Connection, insert: string) {
-    [this.#connection, this.#insert] = [connection, insert];
+    this.#connection = connection;
+    this.#insert = insert;
   }
 
   /** @returns whether the batch was sent */
@@ -138,7 +140,8 @@ class Batch {
 
   async send(): Promise<void> {
     if (this.#rows.length > 0) await this.#connection.query(this.#insert + this.#rows.splice(0).join());
-    [this.#bytes, this.#variables] = [0, 0];
+    this.#bytes = 0;
+    this.#variables = 0;
   }
 }
 

@@ -30,10 +30,8 @@ const SCHEMA_CHANGES_SHOWN = 10;
 const PREVIEW_ENTRIES = 24;
 
 export async function undoneWrites(history: History, point: Point, work: Work): Promise<UndoneWrites> {
-  const [present, restored] = [
-    await lineageOf(history, endOf(history.head)),
-    await lineageOf(history, point),
-  ];
+  const present = await lineageOf(history, endOf(history.head));
+  const restored = await lineageOf(history, point);
   const undone = new Tally(work.installation.settings.database);
   let budget = PREVIEW_ENTRIES;
   for (const to of [...present.values()].toReversed()) {
@@ -86,7 +84,8 @@ class Tally {
   }
 
   skip({ writes, migrations }: Record<'writes' | 'migrations', number>): void {
-    [this.skipped, this.isAllRead] = [this.skipped + writes, false];
+    this.skipped = this.skipped + writes;
+    this.isAllRead = false;
     this.#count(journalTable, migrations);
   }
 

@@ -67,7 +67,8 @@ export async function planRestore(history: History, request: PlanRequest, work: 
   try {
     const asked = await findPoint(history, request.target, work);
     const found = { ...asked, ...(await exactPoint(history, asked.point, work)) };
-    const [time, routes] = [archive.clock.shown(found.archiveTime), await history.routes(found.point)];
+    const time = archive.clock.shown(found.archiveTime);
+    const routes = await history.routes(found.point);
     if (routes.length === 0) throw new UserError(`no base backup leads to ${timeText(time)}`);
     // A route through an earlier restore lacks the erasures that that restore has repeated.
     const start = Math.min(...routes.flatMap(({ legs }) => legs.map(({ to }) => to.entry)));
@@ -94,9 +95,11 @@ async function surroundingsOf(
   point: Point,
   { installation }: Work,
 ): Promise<Pick<RestorePlan, 'omitted' | 'lostSettings' | 'failedOver'>> {
-  const [route, entry] = [await likelyRoute(history, point), await history.intact(point.entry)];
+  const route = await likelyRoute(history, point);
+  const entry = await history.intact(point.entry);
   if (route === undefined || entry === undefined) return {};
-  const [{ base }, { totals, server, time }] = [route, entry];
+  const { base } = route;
+  const { totals, server, time } = entry;
   const lost = Object.entries(entry.settings ?? base.settings ?? {}).filter(
     // Holdfast sets the enforced engine itself, so the file never has it.
     ([name]) => name !== 'enforce_storage_engine' && installation.settings.shaping?.[name] === undefined,
@@ -185,7 +188,8 @@ async function beforeMatch(
     progress(`searching the archive, at ${timeText(history.archive.clock.shown(open.entry.time))}`);
     const match = await lastMatch(open, matches).catch(onlyDamage);
     if (match === undefined || match instanceof DamagedArchive) return match;
-    const [{ entry }, { previous: sequence, ...about }] = [open, match];
+    const { entry } = open;
+    const { previous: sequence, ...about } = match;
     const point =
       sequence === undefined
         ? endOf(await history.archive.header(entry.number - 1))

@@ -46,7 +46,8 @@ export async function writeRelayLogs(
     for (;;) {
       // An archive of an earlier release has no settings, so those of the file stand in.
       const settings = next?.open.entry.settings ?? base.settings ?? work.installation.settings.shaping ?? {};
-      const [filter, path] = [new RelayFilter(base), join(data, `relay-part.${logs.length}`)];
+      const filter = new RelayFilter(base);
+      const path = join(data, `relay-part.${logs.length}`);
       const content = async function* (): AsyncGenerator<Buffer, void> {
         yield MAGIC;
         // A site that is promoted again may continue with lower numbers, and a replay would take those for applied.

@@ -31,7 +31,8 @@ export async function completeRoutes(history: History, end: Entry): Promise<Rout
  * new base backup then has to stand in. Damage that it has found is known as a hole.
  */
 export async function provesUndo(history: History, { point, isAllRead }: RestorePlan): Promise<boolean> {
-  const [[present], [restored]] = [await completeRoutes(history, history.head), await history.routes(point)];
+  const [present] = await completeRoutes(history, history.head);
+  const [restored] = await history.routes(point);
   return isAllRead && present !== undefined && present.base.id === restored?.base.id;
 }
 
@@ -53,7 +54,8 @@ export async function endOfReplaced(
 ): Promise<{ readonly end: Entry; readonly isWhole: boolean } | undefined> {
   const segments = await history.segments();
   const index = segments.findIndex(({ last }) => endOf(last).sequence < restore * SEQUENCES_PER_RESTORE);
-  const [end, begin] = [segments[index]?.last, segments[index - 1]?.begin];
+  const end = segments[index]?.last;
+  const begin = segments[index - 1]?.begin;
   if (end === undefined) return undefined;
   const isNext = begin?.previous === end.digest && begin.position.gtid === restoredPosition(restore).gtid;
   return { end, isWhole: isNext && (begin.gap ?? UNRECORDED_RESTORE) === UNRECORDED_RESTORE };

@@ -55,7 +55,8 @@ export async function restoreData(history: History, request: DataRequest, work: 
   const { archive } = history;
   const { plan, scratch, holdsMigrations, flush } = request;
   const use = async (server: RestoredServer): Promise<RestoredData> => {
-    const [{ session }, caveats] = [server, await caveatsOf(server, plan, work)];
+    const { session } = server;
+    const caveats = await caveatsOf(server, plan, work);
     await warnOfNewOmitted(server, plan, work);
     await flush();
     const latest = await History.read(archive, () => undefined);

@@ -128,7 +128,8 @@ async function rebuilding(
   { plan, source }: RestoreRequest,
   work: Work,
 ): Promise<Replacement> {
-  const [{ archive, head }, { installation }] = [history, work];
+  const { archive, head } = history;
+  const { installation } = work;
   const continues = source?.from !== undefined && source.isReadOnly !== true;
   const isWhole =
     continues &&

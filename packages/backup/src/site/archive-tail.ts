@@ -14,12 +14,15 @@ export class ArchiveTail {
   #listedAt = -Infinity;
 
   constructor(archive: Archive, head: Entry) {
-    [this.archive, this.head, this.last] = [archive, head, head.number];
+    this.archive = archive;
+    this.head = head;
+    this.last = head.number;
   }
 
   async refresh(): Promise<Entry> {
     const { store, clock } = this.archive;
-    let [last, lookups] = [this.last, 0];
+    let last = this.last;
+    let lookups = 0;
     for (; lookups < MOST_LOOKUPS && (await store.has(entryName(last + 1))); lookups += 1) last += 1;
     if (lookups === MOST_LOOKUPS || clock.uptime - this.#listedAt > LISTING_INTERVAL) {
       await this.archive.app();

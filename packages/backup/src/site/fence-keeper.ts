@@ -48,7 +48,8 @@ export class FenceKeeper {
 
   /** Resolves when the primary and every other server that responds are closed. */
   close(): Promise<void> {
-    [this.#goal, this.isOpen] = ['closed', false];
+    this.#goal = 'closed';
+    this.isOpen = false;
     return this.#inTurn(async () => {
       const all = (await this.#work.installation.servers()).map((server) => this.#tell(server));
       await Promise.race([Promise.allSettled(all), sleep(PATIENCE_MS)]);

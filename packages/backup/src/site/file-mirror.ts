@@ -30,7 +30,8 @@ export class FileMirror implements AsyncDisposable {
   until: number | undefined;
 
   constructor(archive: Archive, work: Work) {
-    [this.#archive, this.#work] = [archive, work];
+    this.#archive = archive;
+    this.#work = work;
   }
 
   /** Moves files that are not from the archive into a folder of their volume. */
@@ -101,7 +102,8 @@ export class FileMirror implements AsyncDisposable {
   }
 
   async #mirror(choice: VolumeChoice, time: number, skipsDamaged = false): Promise<void> {
-    const [{ volume }, { installation, signal }] = [choice, this.#work];
+    const { volume } = choice;
+    const { installation, signal } = this.#work;
     const text = JSON.stringify([choice.earlier, choice.later, choice.later.length > 0 && time]);
     if (this.#volumes.get(volume)?.choice === text) return;
     if (findVolume(installation.settings.volumes, volume) === undefined)
@@ -118,10 +120,8 @@ export class FileMirror implements AsyncDisposable {
     this.#volumes.set(volume, mirrored);
     try {
       await this.#update(mirrored, entries, skipsDamaged);
-      [mirrored.choice, mirrored.known] = [
-        text,
-        new Map(entries.map((entry) => [entry.path, versionOf(entry)])),
-      ];
+      mirrored.choice = text;
+      mirrored.known = new Map(entries.map((entry) => [entry.path, versionOf(entry)]));
     } catch (error) {
       this.#volumes.delete(volume);
       await mirrored.files[Symbol.asyncDispose]();

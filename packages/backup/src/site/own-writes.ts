@@ -7,7 +7,8 @@ import { History } from '../archive/history.ts';
 
 /** Returns undefined if the server's binary log does not continue the entry. */
 export async function writesAfter({ position }: Entry, server: BackupServer): Promise<number | undefined> {
-  let [request, writes]: [FollowRequest, number] = [{ after: position }, 0];
+  let request: FollowRequest = { after: position };
+  let writes: number = 0;
   for (;;) {
     const read = await server.follow(request);
     if (read.kind === 'not-primary') throw new OperationError(`${server.id} is no longer the primary`);

@@ -42,7 +42,8 @@ export class PrimarySite implements WriterSite {
   #archive: Archive | undefined;
 
   constructor(deps: SiteDependencies, head: Entry | undefined) {
-    [this.#deps, this.head] = [deps, head];
+    this.#deps = deps;
+    this.head = head;
     // A snapshot names no writer, so one of a former primary site would pass for the newest.
     const beforeNote = async (name: string): Promise<void> =>
       name.startsWith(SNAPSHOTS) ? this.#requireRole() : undefined;
@@ -95,7 +96,8 @@ export class PrimarySite implements WriterSite {
   /** A site learns that it has lost its role when its next entry's number is taken. An idle one appends nothing, so it checks here. */
   async #requireRole(): Promise<void> {
     if (this.head === undefined) return;
-    const [next, archive] = [this.head.number + 1, (this.#archive ??= await this.#deps.open())];
+    const next = this.head.number + 1;
+    const archive = (this.#archive ??= await this.#deps.open());
     if (
       !(await archive.store.has(entryName(next))) ||
       (await isOwnEntry(await archive.header(next), this.#deps.work.installation))
@@ -108,7 +110,8 @@ export class PrimarySite implements WriterSite {
 
   /** The other site may have given up, or be unable to serve what this one has now. The request is missing while it is renewed. */
   async #requireRequest({ id, checked }: PromotionRequest): Promise<void> {
-    const [archive, { head }] = [(this.#archive ??= await this.#deps.open()), this];
+    const archive = (this.#archive ??= await this.#deps.open());
+    const { head } = this;
     const change = checked && head && changeSince(checked, await checkedAt(archive, head));
     if (change !== undefined) throw new OperationError(change);
     const isStanding = async (): Promise<boolean> => (await this.#request())?.id === id;
@@ -152,14 +155,16 @@ export class PrimarySite implements WriterSite {
       return true;
     } catch (error) {
       log(`it stays the primary site: ${messageOf(error)}`, 'warn');
-      [this.#refused, this.leavingFor] = [{ id: request.id, reason: messageOf(error) }, undefined];
+      this.#refused = { id: request.id, reason: messageOf(error) };
+      this.leavingFor = undefined;
       return false;
     }
   }
 
   /** The position comes first, so that this site can follow the next one even if it is killed right after the release. */
   async #stepDown({ id, url }: PromotionRequest): Promise<Entry | undefined> {
-    const [{ work, open }, { head }] = [this.#deps, this];
+    const { work, open } = this.#deps;
+    const { head } = this;
     if (head === undefined) return undefined;
     const { server } = await requirePrimary(work);
     if ((await writesAfter(head, server)) !== 0)

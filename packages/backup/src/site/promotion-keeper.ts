@@ -27,7 +27,9 @@ export class PromotionKeeper {
   request: StoredPromotion | undefined;
 
   constructor(deps: SiteDependencies, replica: () => ReplicaSite | undefined) {
-    [this.#deps, this.#replica, this.#startedAt] = [deps, replica, deps.clock.now()];
+    this.#deps = deps;
+    this.#replica = replica;
+    this.#startedAt = deps.clock.now();
   }
 
   /** A replica must know the request before it applies a row, because it must not pass the request's point. */
@@ -35,7 +37,8 @@ export class PromotionKeeper {
     return this.#saving(async () => {
       if (this.#isLoaded) return;
       const text = await this.#deps.work.installation.promotion.read();
-      [this.request, this.#isLoaded] = [promotionSchema.safeParse(parseJson(text)).data, true];
+      this.request = promotionSchema.safeParse(parseJson(text)).data;
+      this.#isLoaded = true;
     });
   }
 
@@ -106,7 +109,8 @@ export class PromotionKeeper {
 
   async #forgetAttempt(): Promise<void> {
     await this.#attempt?.withdraw();
-    [this.#attempt, this.#failure] = [undefined, undefined];
+    this.#attempt = undefined;
+    this.#failure = undefined;
     this.#deps.work.progress('');
   }
 

@@ -42,7 +42,8 @@ export class PromotionAttempt {
   #askedAt = -Infinity;
 
   constructor(site: ReplicaSite, deps: SiteDependencies) {
-    [this.site, this.#deps] = [site, deps];
+    this.site = site;
+    this.#deps = deps;
   }
 
   progress(): PromotionFacts['replica'] {
@@ -81,12 +82,14 @@ export class PromotionAttempt {
     const head = await site.tail.refresh();
     if (!(await site.withRows(() => this.#applyRows(head, task)))) return;
     await site.withFiles((files) => mirror(files, site.tail.head, !task.request.isForced, task));
-    [this.#current, this.#checked] = [await checkedAt(archive, head), head];
+    this.#current = await checkedAt(archive, head);
+    this.#checked = head;
   }
 
   /** Returns false if it has to wait for a base backup. */
   async #applyRows(entry: Entry, { request, work: { progress, signal } }: Task): Promise<boolean> {
-    const [{ rows, tail }, { plan }] = [this.site, request];
+    const { rows, tail } = this.site;
+    const { plan } = request;
     const isThere = (): boolean =>
       isAt(rows.position, plan?.point ?? endOf(entry)) ||
       (plan === undefined && (rows.position?.entry ?? 0) >= entry.number);
@@ -116,7 +119,8 @@ export class PromotionAttempt {
   }
 
   async #takeOver(archive: Archive, task: Task): Promise<void> {
-    const [{ site }, { plan }] = [this, task.request];
+    const { site } = this;
+    const { plan } = task.request;
     const released = await site.tail.refresh();
     if (released.site?.released === undefined || !(await this.#applyRows(released, task))) return;
     const entry = await site.withFiles(async (files) => {

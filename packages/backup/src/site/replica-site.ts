@@ -34,7 +34,8 @@ export class ReplicaSite {
   constructor(tail: ArchiveTail, work: Work, seedWith: typeof seed, goal: () => PromotionGoal | undefined) {
     this.#goal = goal;
     this.#work = { ...work, signal: AbortSignal.any([work.signal, this.#over.signal]) };
-    [this.tail, this.files] = [tail, new FileMirror(tail.archive, this.#work)];
+    this.tail = tail;
+    this.files = new FileMirror(tail.archive, this.#work);
     this.rows = new RowFollower({
       tail,
       work: this.#work,
@@ -85,13 +86,15 @@ export class ReplicaSite {
     for (let failures = 0; !signal.aborted;)
       try {
         const pause = await this.#inTurn(part, step);
-        [failures, this.failures[part]] = [0, undefined];
+        failures = 0;
+        this.failures[part] = undefined;
         await sleep(pause, signal);
       } catch (error) {
         // The installation may have been given another key.
         if (error instanceof WrongKey) await sleep(TIMING.waiting, signal).then(() => this.end());
         if (signal.aborted) return;
-        const [problem, before] = [messageOf(error), this.failures[part]];
+        const problem = messageOf(error);
+        const before = this.failures[part];
         if (problem !== before?.problem) warn(problem);
         this.failures[part] = { since: before?.since ?? this.tail.archive.clock.now(), problem };
         await sleep(this.#isRestoring(part) ? restartDelay((failures += 1), BACKOFF) : BACKOFF.first, signal);
@@ -108,7 +111,8 @@ export class ReplicaSite {
   }
 
   async #followRows(): Promise<number> {
-    const [{ installation, progress }, { rows, tail }] = [this.#work, this];
+    const { installation, progress } = this.#work;
+    const { rows, tail } = this;
     const { head } = tail;
     const isCurrent = (): boolean => rows.position?.entry === head.number && rows.obstacle === undefined;
     if (isCurrent() || (await isOwnEntry(head, installation))) return TIMING.rows;
@@ -119,7 +123,8 @@ export class ReplicaSite {
   }
 
   async #followFiles(): Promise<number> {
-    const [{ position }, { head, archive }] = [this.rows, this.tail];
+    const { position } = this.rows;
+    const { head, archive } = this.tail;
     if (position !== undefined && Object.keys(head.volumes ?? {}).length > 0)
       await this.files.follow(position.entry === head.number ? head : await archive.header(position.entry));
     this.filesFollowedAt = position && archive.clock.now();

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasOnlyCopy, isCatchingUp, replicaStatus } from './replica-status.ts';
 
-const [MINUTE, NOW] = [60_000, Date.UTC(2026, 0, 2)];
+const MINUTE = 60_000;
+const NOW = Date.UTC(2026, 0, 2);
 
 /** All values are minutes before now. The last snapshot is a day old. */
 function statusWith({ archive = 0, rows = 0, files = 0, delay = 0 }) {

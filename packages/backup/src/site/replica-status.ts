@@ -38,7 +38,8 @@ export function hasOnlyCopy(site: SiteStatus | undefined): boolean {
 }
 
 export function replicaStatus(facts: ReplicaFacts): Pick<BackupStatus, 'state' | 'problem' | 'site'> {
-  const [state, problem] = [stateOf(facts), facts.divergence ?? problemOf(facts)];
+  const state = stateOf(facts);
+  const problem = facts.divergence ?? problemOf(facts);
   const site = { role: 'replica', state, ...figuresOf(facts) };
   if (problem !== undefined) return { state: 'failed', problem, site };
   return { state: state === 'following' && !facts.lacksFiles ? 'ready' : 'preparing', site };

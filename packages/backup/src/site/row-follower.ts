@@ -69,7 +69,8 @@ export class RowFollower {
     const stored = await positionOn(server, this.#deps.work);
     this.position = parsePosition(stored.position);
     if (stored.position === undefined) return this.#begin(stored, limit);
-    [this.divergence, this.mayReplace] = [undefined, false];
+    this.divergence = undefined;
+    this.mayReplace = false;
     if (this.position === undefined)
       this.obstacle ??= { reason: 'a schema change or a large transaction did not finish here', after: 0 };
     const point = limit.plan?.point;
@@ -92,10 +93,8 @@ export class RowFollower {
       return false;
     }
     if (this.obstacle === undefined) await setFilesAside();
-    [this.divergence, this.obstacle] = [
-      undefined,
-      { reason: 'this site has none of the data yet', after: 0 },
-    ];
+    this.divergence = undefined;
+    this.obstacle = { reason: 'this site has none of the data yet', after: 0 };
     return this.#seed(limit, !isNew);
   }
 
@@ -118,7 +117,9 @@ export class RowFollower {
         work,
       ));
     await this.#deps.seed({ history, plan, keepsReplaced }, work);
-    [this.obstacle, this.#failures, this.#heldTime] = [undefined, 0, 0];
+    this.obstacle = undefined;
+    this.#failures = 0;
+    this.#heldTime = 0;
     return true;
   }
 
@@ -160,10 +161,8 @@ export class RowFollower {
       tail: { archive, head },
       work,
     } = this.#deps;
-    const [last, until] = [
-      Math.min(plan?.point.entry ?? head.number, entry + BATCH.entries),
-      delay === undefined ? Infinity : archive.clock.now() - delay,
-    ];
+    const last = Math.min(plan?.point.entry ?? head.number, entry + BATCH.entries);
+    const until = delay === undefined ? Infinity : archive.clock.now() - delay;
     if (last <= entry || this.#heldTime > until) return;
     for await (const open of entriesOf(archive, [entry + 1, last], work.signal)) {
       if (!(open instanceof DamagedArchive) && (this.#heldTime = open.entry.time) > until) return;

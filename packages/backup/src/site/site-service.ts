@@ -150,7 +150,8 @@ export class SiteService implements Controlled {
   status(): BackupStatus {
     const role = this.#role;
     if (role instanceof ReplicaSite) return this.#replicaStatus(role);
-    const [{ to }, problem] = [this.#deps.work.installation.settings, this.#problem];
+    const { to } = this.#deps.work.installation.settings;
+    const problem = this.#problem;
     return this.#withRole(
       role?.service.status() ?? {
         to,
@@ -232,7 +233,8 @@ export class SiteService implements Controlled {
     switch (request.kind) {
       case 'follow':
         await this.#promotion.cancel();
-        [site.rows.mayReplace, site.rows.divergence] = [true, undefined];
+        site.rows.mayReplace = true;
+        site.rows.divergence = undefined;
         await pollUntil(() => !isCatchingUp(this.status()), {
           interval: TIMING.poll,
           signal: work.signal,

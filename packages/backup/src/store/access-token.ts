@@ -28,7 +28,8 @@ export function bearerTokens(source: TokenSource, options: ClientOptions): Beare
       advice: [],
     },
   );
-  let [current, renewAt]: [Promise<string> | undefined, number] = [undefined, 0];
+  let current: Promise<string> | undefined = undefined;
+  let renewAt: number = 0;
   const fetchToken = async (): Promise<string> => {
     try {
       const fields = parseJson((await client.call(await source.request()))?.text);
@@ -45,7 +46,10 @@ export function bearerTokens(source: TokenSource, options: ClientOptions): Beare
   return {
     header() {
       // Requests that are sent meanwhile wait for the same token.
-      if (current === undefined || Date.now() >= renewAt) [renewAt, current] = [Infinity, fetchToken()];
+      if (current === undefined || Date.now() >= renewAt) {
+        renewAt = Infinity;
+        current = fetchToken();
+      }
       return current;
     },
     forget() {

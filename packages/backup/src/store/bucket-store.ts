@@ -84,7 +84,7 @@ export class BucketStore implements ObjectStore {
 
   /** Reads the next part while the previous one is sent. */
   async *#ahead(first: Buffer, rest: AsyncIterator<Buffer, void>): AsyncGenerator<Buffer, void> {
-    for (let [part, count]: [Buffer | void, number] = [first, 0]; part !== undefined; count += 1) {
+    for (let part: Buffer | void = first, count = 0; part !== undefined; count += 1) {
       if (count === this.#bucket.mostParts) {
         this.#largest = count * first.length;
         throw new OperationError('an object is larger than expected, so the next attempt sends larger parts');
@@ -109,7 +109,9 @@ export class BucketStore implements ObjectStore {
     first: IncomingMessage,
   ): AsyncGenerator<Uint8Array, void> {
     const { client } = this.#bucket;
-    let [response, offset, retry] = [first, 0, client.retries(UNTIL_READ)];
+    let response = first;
+    let offset = 0;
+    let retry = client.retries(UNTIL_READ);
     for (;;) {
       const from = offset;
       try {
@@ -176,12 +178,15 @@ async function* inParts(
   source: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   bytes: number,
 ): AsyncGenerator<Buffer, void> {
-  let [held, size] = [[] as Uint8Array[], 0];
+  let held = [] as Uint8Array[];
+  let size = 0;
   for await (let chunk of source) {
     while (size + chunk.length >= bytes) {
       const missing = bytes - size;
       const part = Buffer.concat([...held, chunk.subarray(0, missing)]);
-      [held, size, chunk] = [[], 0, chunk.subarray(missing)];
+      held = [];
+      size = 0;
+      chunk = chunk.subarray(missing);
       yield part;
     }
     held.push(chunk);

@@ -26,7 +26,8 @@ export class FolderStore implements ObjectStore {
     { signal }: WriteOptions = {},
   ): Promise<boolean> {
     await this.#prepare();
-    const [file, draft] = [join(this.location, name), join(this.location, UNFINISHED, randomUUID())];
+    const file = join(this.location, name);
+    const draft = join(this.location, UNFINISHED, randomUUID());
     try {
       await writeFile(draft, content, { mode: 0o600, flush: true, signal });
       const made = await mkdir(dirname(file), { recursive: true, mode: 0o700 });

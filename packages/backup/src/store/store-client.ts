@@ -90,7 +90,8 @@ export class StoreClient {
   #hasResponded = false;
 
   constructor(options: ClientOptions, protocol: Protocol) {
-    [this.#options, this.#protocol] = [options, protocol];
+    this.#options = options;
+    this.#protocol = protocol;
   }
 
   get location(): string {

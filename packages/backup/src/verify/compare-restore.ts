@@ -71,12 +71,14 @@ class Comparer {
   #isInDifference = false;
 
   constructor(session: ServerSession, work: Work) {
-    [this.#session, this.#work] = [session, work];
+    this.#session = session;
+    this.#work = work;
   }
 
   async start({ tables, objects, omitted }: Line<'start'>, database: string): Promise<void> {
     const restored = await listTables(this.#session, database);
-    [this.#restored, this.omitted] = [new Map(restored.map((table) => [table.name, table])), omitted];
+    this.#restored = new Map(restored.map((table) => [table.name, table]));
+    this.omitted = omitted;
     const named = (list: readonly ListedTable[]): [string, string][] =>
       list
         .filter(({ name }) => omitted.every(({ table }) => table !== name))
@@ -94,8 +96,11 @@ class Comparer {
   }
 
   async table({ table, definition }: Line<'table'>): Promise<void> {
-    const [object, own] = [objectOf(table), this.#restored.get(table.name)];
-    [this.#current, this.#differing, this.#isInDifference] = [undefined, [], false];
+    const object = objectOf(table);
+    const own = this.#restored.get(table.name);
+    this.#current = undefined;
+    this.#differing = [];
+    this.#isInDifference = false;
     if (own === undefined || this.findings.has(object)) return;
     this.#work.progress(`comparing the table ${printable(table.name)}`);
     if ((await portableDefinition(this.#session, own)) === definition)
@@ -118,7 +123,8 @@ class Comparer {
     const ranges = this.#differing.map((one, index) =>
       index < MOST_RANGES ? describeRange(table.key, one) : 'and more',
     );
-    const [object, isSequence] = [objectOf(table), table.kind === 'sequence'];
+    const object = objectOf(table);
+    const isSequence = table.kind === 'sequence';
     this.findings.set(object, {
       kind: isSequence ? 'sequence' : hasSnapshot(table) ? 'rows' : 'unlocked rows',
       object,

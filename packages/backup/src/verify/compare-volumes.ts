@@ -50,7 +50,8 @@ async function compareVolume(
   result: VolumesComparison,
   work: Work,
 ): Promise<void> {
-  const [{ volume, owner }, { installation, progress, signal }] = [snapshot, work];
+  const { volume, owner } = snapshot;
+  const { installation, progress, signal } = work;
   await using files = await installation.volumes.open(volume, { purpose: 'snapshot', owner, signal });
   const pairs = joined(listingOf(archive, snapshot), entriesIn(files.scan({ tree: 'live' })));
   let unreadable = 0;

@@ -43,10 +43,8 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
     if (needsBase(head, bases.at(-1), primary)) await withProgress(backupProcess(work).takeBase(), work);
     const [first, last] = await downloadDigest(primary, file, work);
     const history = await flushed(archive, work);
-    const [start, end] = [
-      await pointOf(history, first, head.segment),
-      await pointOf(history, last, head.segment),
-    ];
+    const start = await pointOf(history, first, head.segment);
+    const end = await pointOf(history, last, head.segment);
     const [route] = await history.routes(start);
     if (route === undefined) throw new NoDigest('no base backup is older than its position', true);
     return { file, route, start, end };

@@ -25,7 +25,8 @@ export class Judge {
   readonly #unsettled = new Set<Finding>();
 
   constructor(findings: readonly Finding[], database: string) {
-    [this.#differing, this.#database] = [new Set(findings), database];
+    this.#differing = new Set(findings);
+    this.#database = database;
     this.#excuse(({ kind }) => kind === 'changed');
   }
 

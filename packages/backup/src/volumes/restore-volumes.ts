@@ -61,7 +61,9 @@ export class VolumeRestore implements AsyncDisposable {
   #isPending = false;
 
   constructor(archive: Archive, request: VolumesRequest | undefined, work: Work) {
-    [this.#archive, this.#request, this.#work] = [archive, request, work];
+    this.#archive = archive;
+    this.#request = request;
+    this.#work = work;
   }
 
   async stage(): Promise<void> {
@@ -70,7 +72,8 @@ export class VolumeRestore implements AsyncDisposable {
   }
 
   async #stageOne(choice: VolumeChoice, time: number): Promise<void> {
-    const [archive, { installation, progress, signal }] = [this.#archive, this.#work];
+    const archive = this.#archive;
+    const { installation, progress, signal } = this.#work;
     const { volume } = choice;
     const { sources, listing } = await chosenFiles(archive, choice, time);
     progress(`opening the volume ${volume}`);
@@ -99,7 +102,8 @@ export class VolumeRestore implements AsyncDisposable {
         await files.stage(entry, storedContent(this.#archive, entry)).catch(naming(entry));
       return entry.size;
     };
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     for await (const size of mapAhead(missing(), FILES_AT_ONCE, stage))
       progress(
         `restoring the volume ${volume}: ${counted((count += 1), 'file')}, ${megabytes((bytes += size))}`,
@@ -176,7 +180,9 @@ export class VolumeRestore implements AsyncDisposable {
    */
   async #archiveReplaced(staged: Staged, last: SnapshotRef | undefined, undo: number): Promise<boolean> {
     if (this.#request?.isUndoable !== true) return false;
-    const [archive, { volume, files }, { progress, signal }] = [this.#archive, staged, this.#work];
+    const archive = this.#archive;
+    const { volume, files } = staged;
+    const { progress, signal } = this.#work;
     await using restored = inPlace(staged);
     let twin: FileEntry | undefined;
     // A file that was reused is a hard link to its restored twin, whose content the restore has checked.

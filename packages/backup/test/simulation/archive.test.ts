@@ -59,7 +59,8 @@ test('a transaction that takes an hour to read is archived, a flush waits for it
   using time = new VirtualTime();
   const machine = new SimulatedMachine('a', time, new MemoryStore());
   const { database, work } = machine;
-  let [chunks, silence] = [0, 0];
+  let chunks = 0;
+  let silence = 0;
   const follow: BackupServer['follow'] = async (request, signal, progress) => {
     await sleep(silence, signal);
     for (let chunk = 1; chunk <= chunks; chunk += 1) {
@@ -84,7 +85,8 @@ test('a transaction that takes an hour to read is archived, a flush waits for it
   };
   await time.until(() => machine.isHealthy);
 
-  [chunks, silence] = [2_400, 40_000];
+  chunks = 2_400;
+  silence = 40_000;
   database.write('large');
   await shows(/no primary of the database responds; database: no progress/);
   silence = 0;

@@ -56,7 +56,8 @@ export class SimulatedDatabase implements BackupServer {
   }
 
   replace(data: Data): void {
-    [this.data, this.#run] = [data, this.#run + 1];
+    this.data = data;
+    this.#run = this.#run + 1;
   }
 
   swapIn(rows: string[], restore: number): void {

@@ -49,7 +49,11 @@ export class SimulatedMachine {
   #bootedAt: number;
 
   constructor(name: string, time: VirtualTime, store: ObjectStore) {
-    [this.name, this.writer, this.#time, this.#store, this.#bootedAt] = [name, name, time, store, time.now];
+    this.name = name;
+    this.writer = name;
+    this.#time = time;
+    this.#store = store;
+    this.#bootedAt = time.now;
     this.clocks = {
       wall: () => Math.round(EPOCH + time.now + this.skew),
       steady: () => time.now - this.#bootedAt,
@@ -87,7 +91,8 @@ export class SimulatedMachine {
 
   start(): void {
     if (this.running !== undefined) return;
-    const [process, clock] = [new SimulatedProcess(), new ArchiveClock(this.clocks)];
+    const process = new SimulatedProcess();
+    const clock = new ArchiveClock(this.clocks);
     const open = async (): Promise<Archive> => this.open(this.#store, clock);
     const service = new BackupService(this.work.installation, () => undefined, clock, open);
     this.running = { process, service };

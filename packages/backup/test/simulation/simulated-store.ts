@@ -16,7 +16,8 @@ export class SimulatedStore implements ObjectStore {
   readonly #random: Random;
 
   constructor(objects: MemoryStore, random: Random) {
-    [this.#objects, this.#random] = [objects, random];
+    this.#objects = objects;
+    this.#random = random;
   }
 
   async #reach(): Promise<void> {

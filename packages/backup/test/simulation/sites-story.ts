@@ -41,7 +41,9 @@ class Site {
   #running: { process: SimulatedProcess; service: SiteService } | undefined;
 
   constructor(name: string, time: VirtualTime, store: SimulatedStore) {
-    [this.machine, this.store, this.#time] = [new SimulatedMachine(name, time, store), store, time];
+    this.machine = new SimulatedMachine(name, time, store);
+    this.store = store;
+    this.#time = time;
   }
 
   get status() {
@@ -71,7 +73,8 @@ class Site {
       database,
       clocks,
     } = this.machine;
-    const [process, clock] = [new SimulatedProcess(), new ArchiveClock(clocks)];
+    const process = new SimulatedProcess();
+    const clock = new ArchiveClock(clocks);
     const settings = { ...installation.settings, site: {} };
     const promotion = {
       read: async () => this.#stored,
@@ -140,7 +143,8 @@ class Site {
     if (inspection === undefined) return false;
     const { turn, state } = inspection;
     const id = `${this.machine.name} ${(this.#orders += 1)}`;
-    [this.secret, this.hasCheckpoints] = [Number(state?.generated['web.TOKEN']), false];
+    this.secret = Number(state?.generated['web.TOKEN']);
+    this.hasCheckpoints = false;
     const checked = { secrets: inspection.checked.secrets };
     const order = { id, isForced, turn, checked, holdsMigrations: false, hasLedger: true };
     await this.ask({ kind: 'promote', order }, AbortSignal.abort());
@@ -159,10 +163,12 @@ export class SitesStory {
   #maySplit = false;
 
   private constructor(time: VirtualTime, seed: number) {
-    [this.#time, this.#random] = [time, randomFrom(seed)];
+    this.#time = time;
+    this.#random = randomFrom(seed);
     const site = (name: string): Site =>
       new Site(name, time, new SimulatedStore(this.#objects, this.#random));
-    [this.#primary, this.#replica] = [site('east'), site('west')];
+    this.#primary = site('east');
+    this.#replica = site('west');
   }
 
   static async run(
@@ -219,7 +225,8 @@ export class SitesStory {
   }
 
   async #check(): Promise<void> {
-    const [primary, replica] = [this.#primary, this.#replica];
+    const primary = this.#primary;
+    const replica = this.#replica;
     await this.#until(() => [primary, replica].every(({ status }) => status?.state === 'ready'));
     const rows = [...this.#rows];
     assert.deepEqual(
@@ -241,12 +248,14 @@ export class SitesStory {
 
   /** Waits, without any command, until the request has ended and one site takes writes. Returns whether that is the former replica. */
   async #outcome(): Promise<boolean> {
-    const [former, next] = [this.#primary, this.#replica];
+    const former = this.#primary;
+    const next = this.#replica;
     const hasSucceeded = (): boolean => next.promotion?.ended?.reason === undefined;
     await this.#until(() => !isOpen(next.promotion) && (hasSucceeded() ? next : former).takesWrites);
     if (!hasSucceeded()) return false;
     assert.ok(next.hasCheckpoints, 'the ledger starts without its checkpoints');
-    [this.#primary, this.#replica] = [next, former];
+    this.#primary = next;
+    this.#replica = former;
     return true;
   }
 
@@ -295,8 +304,9 @@ export class SitesStory {
   /** A restart alone fails no request that has been stored. */
   async 'killed at each step'(): Promise<void> {
     for (const role of ['replica', 'primary'])
-      for (let [step, wasHit] = [0, true]; wasHit; step += 1) {
-        const [next, victim] = [this.#replica, role === 'replica' ? this.#replica : this.#primary];
+      for (let step = 0, wasHit = true; wasHit; step += 1) {
+        const next = this.#replica;
+        const victim = role === 'replica' ? this.#replica : this.#primary;
         wasHit = await this.#hit(victim, step, () => victim.kill(), 0);
         assert.equal(next.promotion?.ended?.reason, undefined, `the ${role} was killed at step ${step}`);
         await this.#until(() => this.#replica.status?.site?.state === 'following');
@@ -305,7 +315,8 @@ export class SitesStory {
 
   /** The primary site hangs just before its release, until the replica has given up. */
   async 'granted late'(): Promise<void> {
-    const [former, next] = [this.#primary, this.#replica];
+    const former = this.#primary;
+    const next = this.#replica;
     former.store.onChange = () => void (former.machine.database.data.position && former.freeze(true));
     assert.ok(await next.request(false));
     await this.#until(() => !isOpen(next.promotion));
@@ -318,7 +329,8 @@ export class SitesStory {
 
   /** A secret is set after the replica has adopted the secrets, too late for it to notice by itself. */
   async changed(): Promise<void> {
-    const [former, next] = [this.#primary, this.#replica];
+    const former = this.#primary;
+    const next = this.#replica;
     assert.ok(await next.request(false));
     await this.#until(() => this.#objects.has(REQUEST), 5);
     former.secret += 1;
@@ -338,7 +350,8 @@ export class SitesStory {
   }
 
   async partitioned(): Promise<void> {
-    [this.#primary.store.state, this.#maySplit] = ['away', true];
+    this.#primary.store.state = 'away';
+    this.#maySplit = true;
     await sleep(3_000);
     await this.#promote(true);
     await sleep(3_000);
@@ -392,7 +405,8 @@ export class SitesStory {
 
   /** The replica is lost after the primary site has stopped for it, so that one is promoted again. */
   async abandoned(): Promise<void> {
-    const [former, next] = [this.#primary, this.#replica];
+    const former = this.#primary;
+    const next = this.#replica;
     next.store.onChange = () => void (former.takesWrites || next.kill());
     assert.ok(await next.request(false));
     await sleep(45_000);

@@ -20,7 +20,10 @@ import { MemoryStore } from '../made-up-log.ts';
 import { KEEP, SimulatedMachine } from './simulated-machine.ts';
 import { SimulatedStore } from './simulated-store.ts';
 
-const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000];
+const SECOND = 1_000;
+const MINUTE = 60_000;
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 
 export const FAULTS = [
   'idle',
@@ -68,7 +71,8 @@ export class Story {
   #isDamaged = false;
 
   private constructor(time: VirtualTime, seed: number) {
-    [this.#time, this.#random] = [time, randomFrom(seed)];
+    this.#time = time;
+    this.#random = randomFrom(seed);
     this.#store = new SimulatedStore(this.#objects, this.#random);
     this.#machine = this.#newMachine();
   }
@@ -200,7 +204,10 @@ export class Story {
       this.#random.pick([1, -1]) *
       this.#random.pick([this.#between(5 * SECOND, MINUTE), this.#between(HOUR, 90 * DAY)]);
     if (this.#random.next() < 0.3) this.#machine.databaseSkew += ms;
-    else [this.#machine.skew, this.#hasJumped] = [this.#machine.skew + ms, true];
+    else {
+      this.#machine.skew = this.#machine.skew + ms;
+      this.#hasJumped = true;
+    }
     await sleep(SECOND);
   }
 
@@ -218,7 +225,8 @@ export class Story {
 
   /** The machine is off for longer than `keep`, or comes back with a clock that says so. */
   async downtime(): Promise<void> {
-    const [machine, since] = [this.#machine, this.#time.now];
+    const machine = this.#machine;
+    const since = this.#time.now;
     await machine.ask('flush');
     machine.kill();
     await sleep(this.#random.pick([10 * MINUTE, 40 * DAY]));
@@ -291,7 +299,8 @@ export class Story {
 
   /** A clone of the running machine boots at once or later, and gets rows of its own. */
   async clone(): Promise<void> {
-    const [original, clone] = [this.#machine, this.#newMachine()];
+    const original = this.#machine;
+    const clone = this.#newMachine();
     Object.assign(clone, { writer: original.writer, claim: original.claim, skew: original.skew });
     clone.database.replace(structuredClone(original.database.data));
     await sleep(this.#random.pick([0, 2 * MINUTE]));
@@ -334,7 +343,8 @@ export class Story {
   async restore(): Promise<void> {
     const mark = this.#random.pick(this.#marks.slice(-6));
     const variant = this.#random.pick(['plain', 'plain', 'killed', 'read-only']);
-    const [command, target] = [new SimulatedProcess(), { kind: 'time', time: mark.time } as const];
+    const command = new SimulatedProcess();
+    const target = { kind: 'time', time: mark.time } as const;
     await this.#machine.ask('flush');
     if (this.#random.next() < 0.3) await this.damage();
     if (variant === 'read-only') this.#store.state = variant;
@@ -383,7 +393,8 @@ export class Story {
 
   /** The machine is lost, another takes its place, and the lost one comes back. */
   async loss(): Promise<void> {
-    const [lost, machine] = [this.#machine, this.#newMachine()];
+    const lost = this.#machine;
+    const machine = this.#newMachine();
     await lost.ask('takeBase');
     lost.kill();
     this.#store.state = this.#random.pick(['up', 'read-only'] as const);

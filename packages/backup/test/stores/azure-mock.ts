@@ -21,10 +21,8 @@ export function azureMock(lock: Lock): Promise<Loopback> {
   };
   return serve((request) => {
     const { method, url, headers, body } = request;
-    const [key, operation] = [
-      decodeURIComponent(url.pathname.split('/').slice(2).join('/')),
-      url.searchParams.get('comp'),
-    ];
+    const key = decodeURIComponent(url.pathname.split('/').slice(2).join('/'));
+    const operation = url.searchParams.get('comp');
     const blob = blobs.get(key);
     if (operation === 'list') return list(url.searchParams);
     if (['PUT', 'DELETE'].includes(method) && lock.covers(key)) return error(409, 'BlobImmutableDueToPolicy');

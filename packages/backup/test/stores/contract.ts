@@ -168,7 +168,8 @@ function survivesFaults(place: Place & { readonly endpoint: string }): void {
     faultOf: (request: Received) => Fault | undefined,
     use: (store: ObjectStore, waited: () => number) => Promise<void>,
   ): Promise<void> {
-    let [waited, isOpen] = [0, false];
+    let waited = 0;
+    let isOpen = false;
     const own = new URL(place.endpoint);
     await using proxy = await faultyProxy(own.origin, (request) => (isOpen ? faultOf(request) : undefined));
     const sleep = async (ms: number): Promise<void> => void (waited += ms);

@@ -12,7 +12,9 @@ interface About {
   readonly metadata: object;
 }
 
-const [PAGE, UNIT, TOKEN] = [1_000, 256 * 1024, randomUUID()];
+const PAGE = 1_000;
+const UNIT = 256 * 1024;
+const TOKEN = randomUUID();
 const json = (value: object): Response => ({ body: JSON.stringify(value) });
 /** cloud.google.com/storage/docs/bucket-lock */
 const RETAINED = { status: 403, ...json({ error: { errors: [{ reason: 'retentionPolicyNotMet' }] } }) };

@@ -41,7 +41,8 @@ class S3Mock {
   readonly #lock: BucketLock | undefined;
 
   constructor(rules: Rules, lock: BucketLock | undefined) {
-    [this.#rules, this.#lock] = [rules, lock];
+    this.#rules = rules;
+    this.#lock = lock;
   }
 
   respond(request: Received): Response {
@@ -74,7 +75,8 @@ class S3Mock {
   }
 
   #store(key: string, content: Buffer, write: string, { headers }: Received): Response {
-    const [versions = [], id] = [this.#objects.get(key), randomUUID()];
+    const versions = this.#objects.get(key) ?? [];
+    const id = randomUUID();
     if ('if-none-match' in headers && versions[0]?.content !== undefined)
       return error(412, 'PreconditionFailed');
     this.#objects.set(key, [{ id, content, write }, ...versions]);

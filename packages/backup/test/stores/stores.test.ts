@@ -64,7 +64,8 @@ describe('Google Cloud Storage', () =>
 for (const [name, place] of Object.entries(locked)) describe(name, () => worksUnderLock(place, lock));
 
 test("a token that Google rejects is replaced once, and a VM's missing scope is named", async () => {
-  let [issued, valid] = [0, 2];
+  let issued = 0;
+  let valid = 2;
   await using server = await serve(({ url, headers }) => {
     if (url.pathname.startsWith('/computeMetadata/'))
       return { body: JSON.stringify({ access_token: String((issued += 1)), expires_in: 3_599 }) };
@@ -134,7 +135,10 @@ test('a wrong bucket or wrong credentials get advice, and no secret is shown', a
 });
 
 test('an interrupted request is retried, and a store that stays unreachable is named', async (t) => {
-  t.after(() => ([s3.behaviour, s3.onRequest] = ['correct', () => undefined]));
+  t.after(() => {
+    s3.behaviour = 'correct';
+    s3.onRequest = () => undefined;
+  });
   const store = await inS3(`${BUCKET}/cut`);
   let count = 0;
   s3.onRequest = () => void (s3.behaviour = (count += 1) === 1 ? 'away' : 'correct');

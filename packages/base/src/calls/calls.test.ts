@@ -114,7 +114,9 @@ test('a signal cancels the call on both sides', async (t) => {
 });
 
 test('a stream that nobody reads stalls its source, and is released when it is given up', async (t) => {
-  const [down, up, idle] = [new Endless(), new Endless(), new PassThrough()];
+  const down = new Endless();
+  const up = new Endless();
+  const idle = new PassThrough();
   const { remote } = await served(t, {
     download: () => Readable.from(down),
     idle: () => idle,

@@ -96,7 +96,8 @@ test('a full backlog is no response, and a stopped process need not listen to ha
 
 test('a loop has stalled while one piece of its work is too old, whatever else ends', async () => {
   let now = 0;
-  const [progress, stuck] = [new LoopProgress(100, () => now), Promise.withResolvers<void>()];
+  const progress = new LoopProgress(100, () => now);
+  const stuck = Promise.withResolvers<void>();
   const work = progress.track(() => stuck.promise);
   now = 100;
   assert.equal(progress.isStalled, false);

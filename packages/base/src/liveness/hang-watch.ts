@@ -66,7 +66,8 @@ export async function examine(
 ): Promise<string | undefined> {
   using requests = new Requests(watched);
   if (await requests.send().respondsWithin(timing.sample, signal)) return undefined;
-  let [silence, before] = [NO_SILENCE, { at: performance.now(), threads: watched.threads() }];
+  let silence = NO_SILENCE;
+  let before = { at: performance.now(), threads: watched.threads() };
   let reported: string | undefined;
   const report = (cause: string | undefined): void => {
     if (cause !== reported) watched.onSilence?.((reported = cause));
@@ -74,7 +75,8 @@ export async function examine(
   for (let count = 1; !(await requests.respondsWithin(timing.sample, signal)); count += 1) {
     const after = { at: performance.now(), threads: watched.threads() };
     if (after.threads.length === 0) break;
-    [silence, before] = [longerSilence(silence, before, after, timing), after];
+    silence = longerSilence(silence, before, after, timing);
+    before = after;
     const { hangs, cause } = judgeSilence(silence, timing) ?? {};
     if (hangs === true) return cause;
     report(cause);
@@ -106,7 +108,8 @@ class Requests implements Disposable {
   async respondsWithin(ms: number, signal: AbortSignal): Promise<boolean> {
     if (this.#hasResponded || signal.aborted) return true;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const [timer, wake] = [setTimeout(resolve, ms), (): void => resolve()];
+    const timer = setTimeout(resolve, ms);
+    const wake = (): void => resolve();
     signal.addEventListener('abort', (this.#wake = wake));
     await promise;
     clearTimeout(timer);

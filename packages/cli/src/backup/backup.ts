@@ -179,7 +179,8 @@ export async function backupVerify(options: KeyOptions, context: CommandContext)
     access.run('verify', { source }, show),
   );
   const { time: _, verifiedAt: __, ...found } = result;
-  const [passed, durationMs] = [result.problem === undefined, Math.round(performance.now() - began)];
+  const passed = result.problem === undefined;
+  const durationMs = Math.round(performance.now() - began);
   if (options.json === true)
     printJson(context, { passed, verified: isVerified(result), ...found, durationMs });
   else print(context, describeVerification(result).join('\n'), passed ? 'stdout' : 'stderr');

@@ -45,7 +45,8 @@ async function runAgent(context: DaemonContext): Promise<number> {
     end: context.interrupted,
     hurry: context.hurried,
   });
-  const [backup, self] = [agent.backupServer(), membership?.self];
+  const backup = agent.backupServer();
+  const self = membership?.self;
   const routes: Routes = {
     ...agentApi(agent, self, backup),
     ...activityApi(settings),

@@ -89,7 +89,9 @@ async function keepReporting(
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
-  let [last, reportedAt, logged] = ['', 0, ''];
+  let last = '';
+  let reportedAt = 0;
+  let logged = '';
   for (; !signal.aborted; await sleep(STATE_POLL, signal)) {
     const status = service.status();
     const { state, problem = '', from, lastBase, lastSnapshot, restored, gap, omitted } = status;
@@ -109,7 +111,8 @@ async function keepReporting(
     if (next === last && performance.now() - reportedAt < REPORT_INTERVAL) continue;
     try {
       await report(reportText(status, Date.now()));
-      [last, reportedAt] = [next, performance.now()];
+      last = next;
+      reportedAt = performance.now();
     } catch (error) {
       log(`can't report its state: ${messageOf(error)}`, 'warn');
       await sleep(REPORT_RETRY, signal);

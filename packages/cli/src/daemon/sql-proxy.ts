@@ -32,7 +32,8 @@ const clock = (): number => performance.now();
 /** Runs until it is signalled. */
 export async function sqlProxy(context: DaemonContext): Promise<number> {
   const start = JSON.parse(textIn(context.env, START_VARIABLE)) as ProxyStart;
-  const [log, accounts] = [createLogger(context)(), accountsIn(start)];
+  const log = createLogger(context)();
+  const accounts = accountsIn(start);
   let target: ProxyTarget = start;
   const single = singleServerFeed(
     () => ('port' in target.servers ? { ...target.servers, access: 'open' } : { port: 0, access: 'closed' }),

@@ -64,7 +64,12 @@ export function tellOfLockWaits(
     }
     if (!over.signal.aborted) timer.refresh();
   };
-  return { [Symbol.dispose]: () => (over.abort(), clearTimeout(timer)) };
+  return {
+    [Symbol.dispose]: () => {
+      over.abort();
+      return clearTimeout(timer);
+    },
+  };
 }
 
 export function isMigrating({ migrations: { state, contract } }: AppStatus): boolean {

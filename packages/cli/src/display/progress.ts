@@ -35,7 +35,9 @@ export class Progress {
 
   /** @param flags point the commands that it shows at a cluster */
   constructor(stream: NodeJS.WriteStream, flags = '', partsOf = readinessOfRelease) {
-    [this.#stream, this.flags, this.#partsOf] = [stream, flags, partsOf];
+    this.#stream = stream;
+    this.flags = flags;
+    this.#partsOf = partsOf;
     this.#paint = painter(stream);
     this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
   }

@@ -95,7 +95,8 @@ async function logsToEnd(
     throw new UserError('every log continues its checkpoint. To give one a new origin all the same, name it');
   const notes = await store.load();
   return logs.map((log) => {
-    const [checkpoint, divergence] = [notes.get(log), diverged.find((one) => one.log === log)];
+    const checkpoint = notes.get(log);
+    const divergence = diverged.find((one) => one.log === log);
     if (divergence?.isDamaged === true)
       throw new UserError(`${whatChanged(divergence)}. Nothing was changed; first ${REPAIR}`);
     if (checkpoint === undefined) throw new UserError(`there is no log ${log} with a checkpoint`);

@@ -111,7 +111,8 @@ const MOST_PLANS = 4;
 
 /** Returns undefined if this is the primary site already. */
 async function promote(options: PromoteOptions, context: CommandContext): Promise<Promoted | undefined> {
-  const [to, isForced] = [earlierPoint(options), options.force === true];
+  const to = earlierPoint(options);
+  const isForced = options.force === true;
   const request = { identities: await readIdentities(options, context), isForced, to };
   using progress = new StepProgress(context);
   const target = progress.targetOf(options);

@@ -64,7 +64,9 @@ function parse(
   words: readonly string[],
 ): { flags: Option[]; operands: string[]; mistakes: string[] } {
   const known = [...command.options, ...command.createHelp().visibleOptions(command)];
-  const [flags, operands, mistakes]: [Option[], string[], string[]] = [[], [], []];
+  const flags: Option[] = [];
+  const operands: string[] = [];
+  const mistakes: string[] = [];
   const rest = words.slice(0, words.includes('--') ? words.indexOf('--') : undefined);
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [, name, inline] = /^\[?(--?[a-zA-Z][\w-]*)(=)?/.exec(word) ?? [];

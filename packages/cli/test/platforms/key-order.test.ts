@@ -109,7 +109,8 @@ test('an upgrade from the previous release replaces no instance and repeats no m
   for (const spec of SPECS) {
     const before = earlier.rendered(spec, USER_OBJECTS);
     const after = current.rendered(spec, asDeployed(before));
-    const [was, is] = [current.podTemplates(before), current.podTemplates(after)];
+    const was = current.podTemplates(before);
+    const is = current.podTemplates(after);
     for (const name of ['Deployment shop-login', 'Deployment shop-pages'])
       assert.deepEqual(asSent(is.get(name)), asSent(was.get(name) ?? name), name);
     assert.deepEqual(jobNames(after), jobNames(before));
@@ -128,7 +129,8 @@ test('after that upgrade, a migration command does not run again and no service 
   );
   const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'packages/spec/src/parse.ts');
   for (const spec of SPECS.slice(2)) {
-    const [oldApp, app] = [parser.appFromData(spec), appFromData(spec)];
+    const oldApp = parser.appFromData(spec);
+    const app = appFromData(spec);
     const command = commands.migrationCommand(app) ?? assert.fail('no command');
     assert.equal(commands.commandSetOf(app, command), commandSetOf(oldApp, command));
     const first = earlier.prepared(oldApp, USER_OBJECTS).objects.map(({ manifest }) => manifest);

@@ -23,7 +23,8 @@ export async function continueLedger(access: LedgerAccess, signal: AbortSignal):
     const diverged = await ledger.check();
     const notes = await store?.load();
     for (const divergence of diverged.filter(({ isDamaged }) => !isDamaged)) {
-      const [{ log }, checkpoint] = [divergence, notes?.get(divergence.log)];
+      const { log } = divergence;
+      const checkpoint = notes?.get(divergence.log);
       if (!ended.has(log)) ended.set(log, { log, lost: lostReceipts(divergence), checkpoint });
       await store?.replace([{ log, before: checkpoint, after: undefined }]);
     }
@@ -45,7 +46,8 @@ export function lostSinceCheckpoints(
   time: number,
 ): LostReceipts[] {
   return [...new Set([...Object.keys(sizes), ...Object.keys(checkpoints)])].toSorted().map((log) => {
-    const [has = 0, checkpoint] = [sizes[log], checkpoints[log]];
+    const has = sizes[log] ?? 0;
+    const checkpoint = checkpoints[log];
     const had = checkpoint === undefined ? 0 : parseCheckpoint(checkpoint).size;
     const known =
       had > has ? lostReceipts({ log, had, has, isDamaged: false, time: timeText(time) }) : undefined;

@@ -48,7 +48,8 @@ export async function dumpDatabase(access: SqlAccess, output: Writable, request:
     await requireNoInterruptedImport(target);
     const ignored = LEASE_TABLES.map((table) => `--ignore-table=${database}.${table}`);
     const args = [...OPTIONS, ...(await optionsForTables(target, notify)), ...ignored, '--', database];
-    const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
     const errors = text(stderr);
     stdout.write(await ownCollation(target));
     let bytes = 0;

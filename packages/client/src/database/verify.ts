@@ -81,7 +81,8 @@ async function* follow(
   request: VerifyRequest,
   signal: AbortSignal,
 ): AsyncGenerator<{ readonly status: ComparisonStatus; readonly isAnswered: boolean }, never> {
-  let [attendedAt, isAnswered] = [performance.now(), false];
+  let attendedAt = performance.now();
+  let isAnswered = false;
   for (; ; await sleepOrThrow(TIMING.poll, signal)) {
     const lease = await store.read(signal);
     const status = comparisonStatus(lease);

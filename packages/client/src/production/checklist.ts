@@ -52,7 +52,8 @@ function instances({ services, router }: App, { isCluster }: Installation): Chec
   const alone = services.filter(({ instances: { min }, isWorker }) => min < 2 && isWorker !== true);
   const mayRunTwice = ({ strategy, isTcp, volumes = {} }: Service): boolean =>
     strategy !== 'recreate' && isTcp !== true && Object.keys(volumes).length === 0;
-  const [fixable, others] = [alone.filter(mayRunTwice), alone.filter((one) => !mayRunTwice(one))];
+  const fixable = alone.filter(mayRunTwice);
+  const others = alone.filter((one) => !mayRunTwice(one));
   const settings = fixable.flatMap(({ name, instances: { max } }): Setting[] => [
     [['services', name, 'instances', 'min'], 2],
     ...(max < 2 ? [[['services', name, 'instances', 'max'], 2] as const] : []),

@@ -23,7 +23,8 @@ export interface LoseSiteReport extends Readonly<Record<'found' | 'notShown' | '
 export async function runLoseSiteDrill(target: Target, progress: ShowProgress): Promise<LoseSiteReport> {
   const client = await connect(target);
   const access = await client.backup();
-  const [{ app }, inspection] = [access, await inspectPrimary(access, [], target)];
+  const { app } = access;
+  const inspection = await inspectPrimary(access, [], target);
   if (inspection.state === undefined)
     throw new UserError(
       "no key of this site opens the primary site's secrets. Run: holdfast site follow --key FILE",

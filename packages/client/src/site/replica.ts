@@ -124,7 +124,8 @@ export async function siteReport(target: Target): Promise<SiteReport> {
   const { status, promotion } = await siteRequest(access, { kind: 'status' }, target);
   if (status.state !== 'ready' || status.site?.role !== 'replica' || isOpen(promotion))
     return { status, promotion, blockers: [], unchecked: [] };
-  const [{ app }, inspection] = [access, await inspectPrimary(access, [], target)];
+  const { app } = access;
+  const inspection = await inspectPrimary(access, [], target);
   const blockers = await promotionBlockers({ target, client, app, inspection });
   const unchecked = [
     ...(inspection.state === undefined

@@ -7,7 +7,8 @@ import { clock, latest, number, type Measure } from './format.ts';
 
 const HEIGHT = 118;
 /** The space beside the plot, in px. The lane of events in the style sheet has the same. */
-const [LEFT, RIGHT] = [48, 28];
+const LEFT = 48;
+const RIGHT = 28;
 
 interface ChartProps {
   readonly measure: Measure;

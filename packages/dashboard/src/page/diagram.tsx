@@ -253,14 +253,17 @@ function measure(frame: HTMLElement, wires: readonly Wire[]): { line: string; ki
     boxes.set(node.dataset['node'], new DOMRect(box.x - x, box.y - y, box.width, box.height));
   }
   return wires.flatMap(({ from, to, kind = '' }) => {
-    const [a, b] = [boxes.get(from), boxes.get(to)];
+    const a = boxes.get(from);
+    const b = boxes.get(to);
     return a && b ? [{ line: lineBetween(a, b), kind }] : [];
   });
 }
 
 function lineBetween(a: DOMRect, b: DOMRect): string {
   if (b.left < a.right) return `M${a.left + a.width / 2} ${a.bottom}V${b.top - 1}`;
-  const [start, end, middle] = [a.top + a.height / 2, b.top + b.height / 2, (a.right + b.left) / 2];
+  const start = a.top + a.height / 2;
+  const end = b.top + b.height / 2;
+  const middle = (a.right + b.left) / 2;
   if (start - end > LONGEST_CURVE)
     return `M${a.right} ${start}H${middle - 10}q10 0 10-10V${end + 10}q0-10 10-10H${b.left - 1}`;
   return `M${a.right} ${start}C${middle} ${start} ${middle - 6} ${end} ${b.left - 7} ${end}h6`;

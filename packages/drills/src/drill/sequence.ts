@@ -17,7 +17,8 @@ export async function runInSequence(
   carryOut: (drill: Drill) => Promise<DrillReport>,
   tell: (text: string) => void,
 ): Promise<DrillsResult> {
-  const [shown, skipped] = [[] as DrillReport[], [] as DrillsResult['skipped'][number][]];
+  const shown = [] as DrillReport[];
+  const skipped = [] as DrillsResult['skipped'][number][];
   const skip = ({ name }: Drill, reason: string): void => {
     skipped.push({ name, reason });
     tell(`  ${name} is left out: ${reason}`);

@@ -25,7 +25,8 @@ const sessionOf = ({ headers }: IncomingMessage): string => /sid=(\w+)/.exec(hea
 function shop(field: string): (request: IncomingMessage, response: ServerResponse) => Promise<unknown> {
   const tokens = new Map<string, string>();
   const begin = (response: ServerResponse, user: string): string => {
-    const [id, token] = [`${user}${tokens.size}`, `+/${randomBytes(8).toString('base64')}`];
+    const id = `${user}${tokens.size}`;
+    const token = `+/${randomBytes(8).toString('base64')}`;
     tokens.set(id, token);
     response.setHeader('set-cookie', [`sid=${id}`, `XSRF-TOKEN=${encodeURIComponent(token)}`]);
     return token;

@@ -153,7 +153,9 @@ function problemsIn(replies: readonly LoadReply[]): string[] {
 
 function together(parts: readonly StagePart[], { users }: StagePlan, share: number): StageResult {
   const sum = (of: (part: StagePart) => number): number => parts.reduce((total, part) => total + of(part), 0);
-  const [due, right, late] = [sum((part) => part.due), sum((part) => part.right), sum((part) => part.late)];
+  const due = sum((part) => part.due);
+  const right = sum((part) => part.right);
+  const late = sum((part) => part.late);
   const latencies = merged(parts.map((part) => part.latencies));
   const seconds = Math.max(1, ...parts.map(({ counted }) => counted)) / 1000;
   return {

@@ -57,7 +57,8 @@ function databaseReady(database: HealthFacts['database']): StatusCondition[] {
 function backedUp(backup: HealthFacts['backup']): StatusCondition[] {
   if (backup === undefined) return [];
   if (backup.site?.role === 'replica') return [following(backup)];
-  const [type, { state, to, problem }] = ['BackedUp', backup] as const;
+  const type = 'BackedUp';
+  const { state, to, problem } = backup;
   if (state === 'ready')
     return [
       { type, status: 'True', reason: 'Archiving', message: `the latest writes can be restored from ${to}` },
@@ -86,7 +87,8 @@ function following({ state, to, problem }: NonNullable<HealthFacts['backup']>): 
 
 function replicated(redundancy: HealthFacts['redundancy']): StatusCondition[] {
   if (redundancy === undefined) return [];
-  const [type, { degraded }] = ['FullyReplicated', redundancy] as const;
+  const type = 'FullyReplicated';
+  const { degraded } = redundancy;
   return degraded.length === 0
     ? [
         {

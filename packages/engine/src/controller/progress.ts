@@ -20,7 +20,8 @@ export function progressOf(service: Service, facts: Facts): Pick<RolloutObservat
       state: 'stuck',
       problem: `${failed.id}: ${failed.problem ?? failed.state}; see holdfast logs ${failed.id}`,
     };
-  const [ready, count] = [current.filter(({ state }) => state === 'ready').length, countOf(service, facts)];
+  const ready = current.filter(({ state }) => state === 'ready').length;
+  const count = countOf(service, facts);
   return ready >= count
     ? { state: 'complete' }
     : { state: 'changing', problem: `${ready} of ${count} ready` };

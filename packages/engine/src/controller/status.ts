@@ -80,7 +80,8 @@ export function statusOf(input: StatusInput): Status {
 /** Copies the fields that each component's schema names from its observation. */
 function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
   const { desired, observed } = input;
-  const [{ problem }, { database }] = [observed.database, desired.latest.app];
+  const { problem } = observed.database;
+  const { database } = desired.latest.app;
   const facts: { [Name in ComponentName]?: Status[Name] } = {
     ...observed,
     database: {

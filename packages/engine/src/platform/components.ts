@@ -105,7 +105,8 @@ export interface Component extends Required<Description> {
 export function componentsOf(status: Status): Component[] {
   return COMPONENT_NAMES.flatMap((name) => {
     const { describe, followsServices = false, isReadyWhileChanging = false } = DEFINITIONS[name];
-    const [own, description] = [status[name], describe(status)];
+    const own = status[name];
+    const description = describe(status);
     if (own === undefined || description === undefined) return [];
     const isSettled = isReadyWhileChanging || status.waiting.every(({ part }) => part !== name);
     const isReady = isSettled && ['ready', 'applied', 'preparing'].includes(own.state);

@@ -33,7 +33,9 @@ function play(
   limit: 'cpu' | 'sessions' | 'requests',
 ): Played {
   let memory: AutoscalerState = { needs: {} };
-  let [count, ready, changes] = [limits.min, limits.min, 0];
+  let count = limits.min;
+  let ready = limits.min;
+  let changes = 0;
   const used = new Map<string, number>();
   const counts = loads.map((load, look) => {
     const ids = Array.from({ length: ready }, (_, at) => `i${at}`);

@@ -287,7 +287,8 @@ test("for a machine, URLs and connection strings use Holdfast's variables, and R
     ...FOR_A_MACHINE,
     Gemfile: "gem 'mysql2'",
   });
-  const [account, server] = ['${DATABASE_USER}:${DATABASE_PASSWORD}', DATABASE_ADDRESS.template];
+  const account = '${DATABASE_USER}:${DATABASE_PASSWORD}';
+  const server = DATABASE_ADDRESS.template;
   assert.deepEqual(at('services.web.env'), {
     A: { template: `jdbc:mysql://${server}/\${DATABASE_NAME}?ssl=false` },
     B: { template: `mysql+pymysql://${account}@${server}/\${DATABASE_NAME}` },
@@ -655,7 +656,8 @@ test('an application that has the database only in its code keeps each of its lo
 });
 
 test('a file of another name is read if it is the only one or .env names it, and offered otherwise', async () => {
-  const [live, dev] = [stringify({ services: { live: WEB } }), stringify({ services: { dev: WEB } })];
+  const live = stringify({ services: { live: WEB } });
+  const dev = stringify({ services: { dev: WEB } });
   const both = { 'compose.live.yaml': live, 'docker-compose.dev.yml': dev };
   for (const files of [{ 'compose.live.yaml': live }, { ...both, '.env': 'COMPOSE_FILE=compose.live.yaml' }])
     assert.deepEqual((await translate(files)).at('routes'), { '/': 'live' });

@@ -136,7 +136,8 @@ function portsOf(source: ComposeService, image: ImageFacts, others: readonly num
   const declared = [...(source.ports ?? []), ...(source.expose ?? [])].filter(isPlainTcp).map(toPeerPort);
   // A worker often shares the image and the variables of a server, and differs only in its command.
   const hasOwnCommand = (source.entrypoint ?? source.command) !== undefined;
-  const [called, variable] = [others.slice(0, -1), others.slice(-1)];
+  const called = others.slice(0, -1);
+  const variable = others.slice(-1);
   // With a command of its own, the image of a database runs a client.
   const isStore =
     image.port !== undefined && image.port !== 3306 && !speaksHttp(image.port, { ...image, isFpm: false });

@@ -26,7 +26,8 @@ export async function readSources(project: string, folders: readonly string[]): 
 }
 
 async function filesBelow(project: string, root: string): Promise<string[]> {
-  const [folders, files]: [string[], string[]] = [[root], []];
+  const folders: string[] = [root];
+  const files: string[] = [];
   for (const folder of folders) {
     if (folders.length + files.length > MOST_ENTRIES) break;
     for (const entry of await readdir(resolve(project, folder), { withFileTypes: true }).catch(() => [])) {

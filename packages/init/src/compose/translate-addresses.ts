@@ -37,7 +37,8 @@ function addressOf(
 ): Record<'host' | 'port' | 'address', string> {
   const name = clusterHost(peer, context);
   if (peer.isDatabase) {
-    const [host, port] = [ofDatabase('HOST', name), ofDatabase('PORT', '3306')];
+    const host = ofDatabase('HOST', name);
+    const port = ofDatabase('PORT', '3306');
     return { host, port, address: `${host}:${port}` };
   }
   const { port, name: portName } =
@@ -138,7 +139,8 @@ function withAddresses(text: string, path: string, context: ServiceContext): str
   const database = context.rewritten.find(({ isDatabase }) => isDatabase);
   if (database === undefined) return withHosts(text, path, context);
   const isOurs = (part: string): boolean => pointsAt(part, database) && isLive(databasesIn(part), context);
-  const [user, password] = [ofDatabase('USER'), ofDatabase('PASSWORD')];
+  const user = ofDatabase('USER');
+  const password = ofDatabase('PASSWORD');
   const rewritten = text.replace(CONNECTION, (connection) =>
     isOurs(connection)
       ? connection

@@ -99,7 +99,8 @@ export function secretFiles(context: ServiceContext): Keys {
   const entries = SECRET_FILES.flatMap((name) => {
     const isIgnored = facts.ignoredFiles.has(posix.join(peer.source.build?.context ?? '.', name));
     return [...(isIgnored ? [] : copied), ...mounted].flatMap(({ source = '', target }): [string, Keys][] => {
-      const [file, path] = [posix.join(source, name), posix.resolve('/', target, name)];
+      const file = posix.join(source, name);
+      const path = posix.resolve('/', target, name);
       if (facts.paths.get(file)?.kind !== 'file' || copied.some((copy) => copy.source === file)) return [];
       if (name === '.env' && !readsDotenv(sourcesIn(facts.sources, source))) return [];
       note('', `gets ${file} as the file ${path}, because secrets stay out of the image`);

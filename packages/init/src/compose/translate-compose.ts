@@ -203,6 +203,7 @@ function withFolderServices(file: Keys, guess: AppGuess, template: string | unde
   const kept = entriesOf(file['database']).filter(
     ([key]) => !['hostNames', 'hostPort', 'logins'].includes(key),
   );
-  const [name, database] = [file['name'], unlessEmpty(Object.fromEntries(kept))];
+  const name = file['name'];
+  const database = unlessEmpty(Object.fromEntries(kept));
   return { name, services, routes, ...(database === undefined ? {} : defined({ database, migrations })) };
 }

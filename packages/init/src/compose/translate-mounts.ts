@@ -57,10 +57,8 @@ function userFolders(
     .filter(({ type }) => type === 'bind');
   const others = (peer.source.volumes ?? []).filter((mount) => mount !== code);
   return userFoldersIn(code.source ?? '', facts).flatMap((inner) => {
-    const [source, target] = [
-      `./${posix.join(code.source ?? '', inner)}`,
-      posix.resolve('/', code.target, inner),
-    ];
+    const source = `./${posix.join(code.source ?? '', inner)}`;
+    const target = posix.resolve('/', code.target, inner);
     const hides = (mount: ComposeMount): boolean =>
       below(code.target, mount.target) !== undefined && below(mount.target, target) !== undefined;
     const isSame = (mount: ComposeMount): boolean =>

@@ -29,7 +29,8 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
     env['CI'] ??= { value: 'true' };
   const process = translateProcess(context);
   const health = translateHealth(context);
-  const [volumes, files] = [translateVolumes(context), translateFiles(context)];
+  const volumes = translateVolumes(context);
+  const files = translateFiles(context);
   const needed = neededPeers(context);
   const account = translateAccount(context, folder);
   return {

@@ -43,7 +43,8 @@ const exitCode = (...messages: string[]): Promise<number | undefined> =>
   withServer(sending(...messages), (transport) => transport.exec(COMMAND));
 
 test('a command gets its input to the end, and each output reaches its own stream', async () => {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const outputs = Promise.all([text(stdout), text(stderr)]);
   const input = Array.from({ length: 100 }, (_, number) => `${number}`.repeat(10_000));
   const echo = (socket: WebSocket): void =>

@@ -162,10 +162,8 @@ export class Transport {
 
   async #start(request: ExchangeRequest, fresh: boolean): Promise<Exchange> {
     const credentials = await this.#connection.credentials(fresh);
-    const [{ server }, access] = [
-      this.#connection,
-      accessOptions(this.#connection, this.#agent, credentials),
-    ];
+    const { server } = this.#connection;
+    const access = accessOptions(this.#connection, this.#agent, credentials);
     const headers = { 'user-agent': this.#userAgent, ...request.headers, ...access.headers };
     const send = this.#pinged === undefined ? overHttp1(server, access) : overHttp2(this.#pinged);
     const exchange = new Exchange(server, send, { ...request, headers });

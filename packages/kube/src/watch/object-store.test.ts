@@ -73,7 +73,8 @@ test('an unsubscribed listener is not notified', () => {
 });
 
 test('a snapshot is not affected by later changes', () => {
-  const [a, b] = [object('a', '1'), object('b', '1')];
+  const a = object('a', '1');
+  const b = object('b', '1');
   const changes: readonly ((store: ObjectStore<KubeObject>) => void)[] = [
     (store) => store.set(object('a', '2')),
     (store) => store.delete('shop/a'),

@@ -66,7 +66,8 @@ async function agentsOf({ client, ref }: ClusterApp, { interrupted }: Target): P
   const app = appFromData(object.spec);
   managedDatabase(app);
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
-  const [password, { members = [] }] = [valueAt(secret, 'data', migratorUser), statusOfApp(object).database];
+  const password = valueAt(secret, 'data', migratorUser);
+  const { members = [] } = statusOfApp(object).database;
   if (typeof password !== 'string' || members.length === 0)
     throw new UserError('the database has not started yet; see: holdfast status');
   const headers = { [PROOF_HEADER]: watchProof(Buffer.from(password, 'base64').toString()) };

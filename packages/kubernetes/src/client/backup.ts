@@ -50,7 +50,9 @@ export function inBackupPod(app: App, cluster: ClusterApp, target: Target): Back
 function overExec(cluster: ClusterApp, { interrupted }: Target): Transport {
   return async function* (request, signal) {
     const { metadata: pod } = await backupPod(cluster);
-    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const stdin = new PassThrough();
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
     const errors = text(stderr);
     // No operation takes a stream, and stdin stays open because its end interrupts the operation.
     stdin.write(request);

@@ -53,7 +53,8 @@ export async function clusterAccess(
       )
       .catch(requireExec);
   // Each pod's proxy leads to the primary or to a replica, and listens only on the pod's own address.
-  const [host, port] = [pod.status?.podIP ?? '', String(portOf(app, pod, read))];
+  const host = pod.status?.podIP ?? '';
+  const port = String(portOf(app, pod, read));
   const password = await readPassword(exec, pod);
   const relay = await listen(async (socket, signal) => {
     const streams = { stdin: socket, stdout: socket, stderr: new PassThrough().resume(), signal };

@@ -44,10 +44,12 @@ async function filesInImage(
   target: Target,
 ): Promise<SourceFile[]> {
   const [own] = (await backupPod(cluster)).spec.containers ?? [];
-  const [tools, pullPolicy] = [String(own?.image), String(valueAt(own, 'imagePullPolicy'))];
+  const tools = String(own?.image);
+  const pullPolicy = String(valueAt(own, 'imagePullPolicy'));
   const job = oneOffJob(object, app, migrationFilesPod(image, tools, pullPolicy), suffix());
   const streams = { stdout: new PassThrough(), stderr: new PassThrough() };
-  const [printed, errors] = [text(streams.stdout), text(streams.stderr)];
+  const printed = text(streams.stdout);
+  const errors = text(streams.stderr);
   const request = { command: ['sh', '-c', PRINT_FILES], streams: () => streams };
   const code = await runInJob(cluster.client, job, request, target).finally(() =>
     Object.values(streams).map((stream) => stream.end()),

@@ -31,7 +31,8 @@ export async function reachRouters(
       const router = { pod: metadata, port: PORTS.state };
       const response =
         (await forwardedFetch(client, router, request)) ?? (await proxiedFetch(client, router, request));
-      const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
+      const status = response.status;
+      const body = Buffer.from(await response.arrayBuffer());
       if (status === 403) throw apiError('ask a router', status, body);
       return { status, body: body.toString() };
     },

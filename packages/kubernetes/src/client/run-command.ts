@@ -142,7 +142,9 @@ async function runInPod(
     client
       .exec({ pod, container: CONTAINER, command: ['/bin/sh', '-c', script, 'holdfast', ...args] }, to)
       .catch(requireExec);
-  const [beats, discarded, ended] = [new PassThrough(), new PassThrough().resume(), new AbortController()];
+  const beats = new PassThrough();
+  const discarded = new PassThrough().resume();
+  const ended = new AbortController();
   const timer = setInterval(() => beats.write('\n'), HEARTBEAT_INTERVAL);
   beats.write('\n');
   interrupted.addEventListener('abort', () => beats.write(`${STOP_LINE}\n`), { signal: ended.signal });

@@ -17,8 +17,10 @@ async function run(script: string, input: Uint8Array, piece: number, lost = 0) {
         await written(streams[name], outputs[name].subarray(at, at + piece));
     return 0;
   };
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const [out, errors] = [buffer(stdout), buffer(stderr)];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
+  const out = buffer(stdout);
+  const errors = buffer(stderr);
   const code = await runScript(exec, { script }, { stdout, stderr });
   stdout.end();
   stderr.end();

@@ -25,7 +25,8 @@ export async function runScript(
 ): Promise<number | undefined> {
   if (streams.terminal !== undefined) return exec(script, streams);
   const id = randomBytes(12).toString('hex');
-  const [codes, over] = [[] as number[], new AbortController()];
+  const codes = [] as number[];
+  const over = new AbortController();
   const onMark = (code: number): void => void (codes.push(code) === 2 && over.abort());
   const mark = `printf '\\036${id}%0${CODE_DIGITS}d' $code`;
   await exec(`${script}\ncode=$?; ${mark}; ${mark} >&2; ${linger}`, {

@@ -112,7 +112,8 @@ export async function asStep(write: Promise<unknown>): Promise<void> {
  * Pods wait for migration files by themselves, but only the controller knows whether a migration command has finished.
  */
 function migrationsOf(app: App): Pick<ClusterResolvedApp, 'migrationSet' | 'startsAfterMigrations'> {
-  const [files, command] = [migrationSource(app), migrationCommand(app)];
+  const files = migrationSource(app);
+  const command = migrationCommand(app);
   if (app.database === undefined) return {};
   // A new site may turn out to be a replica, which runs no pods.
   const asSite = app.backup?.site && ({ startsAfterMigrations: true } as const);

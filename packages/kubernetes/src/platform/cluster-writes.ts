@@ -155,7 +155,8 @@ export class ClusterWrites {
     { app }: ClusterResolvedApp,
     what: { readonly extent: JobExtent; readonly contracts?: readonly string[] },
   ): Promise<void> {
-    const [files, command] = [migrationSource(app), migrationCommand(app)];
+    const files = migrationSource(app);
+    const command = migrationCommand(app);
     const { images, client, view } = this.#input;
     const about = { app, namespace: this.#namespace, owner: ownerOf(this.#input.object) };
     const oneNode = oneNodeVolumes(app, storageIn(view, { namespace: this.#namespace, name: app.name }));

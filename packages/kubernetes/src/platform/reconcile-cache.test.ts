@@ -48,7 +48,8 @@ test('a generated secret that was not stored is not reused', () => {
 test('only the most recently used specs are kept', () => {
   const cache = new ReconcileCache(2);
   const app = (name: string) => cache.app({ ...FULL, name });
-  const [one, two] = [app('one'), app('two')];
+  const one = app('one');
+  const two = app('two');
   assert.equal(app('one'), one);
   app('three');
   assert.equal(app('one'), one);

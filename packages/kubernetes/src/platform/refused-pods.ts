@@ -38,7 +38,8 @@ export function refusedPods(view: ClusterView, object: AppObject, now: number): 
   return [...KINDS, 'Deployment' as const]
     .flatMap((kind) => view.of<Workload>(kind, ref))
     .flatMap((workload) => {
-      const [reason, part] = [refusalOf(workload), partOf(workload)];
+      const reason = refusalOf(workload);
+      const part = partOf(workload);
       // The run of a scheduled job reports it itself.
       if (reason === undefined || isOutdated(workload, object) || (workload.kind === 'Job' && isJobId(part)))
         return [];

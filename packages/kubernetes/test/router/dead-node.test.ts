@@ -58,11 +58,9 @@ async function own(router: ClusterRouter, { name }: FarInstance): Promise<void> 
 
 test('requests in flight to a dead node are aborted soon, and those to a frozen instance continue', async () => {
   const router = await shop.readyRouter(2);
-  const [frozen, deaf, mute] = [
-    await farInstance('login-a', 0),
-    await farInstance('login-b', 1),
-    await farInstance('login-c', 2),
-  ];
+  const frozen = await farInstance('login-a', 0);
+  const deaf = await farInstance('login-b', 1);
+  const mute = await farInstance('login-c', 2);
   await own(router, frozen);
   const asAlice = { host: router.host, path: '/login', headers: { 'x-user': 'alice' } };
   assert.equal((await request(asAlice)).body, frozen.name);

@@ -242,7 +242,8 @@ soak(
     const leaving = await shop.instance('login', 'login-a');
     await shop.instance('login', 'login-b');
     shop.own('login-a');
-    const [asked, other] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+    const asked = await shop.readyRouter(2);
+    const other = await shop.readyRouter(3);
     const pod = await sidecar(asked.host, 200);
     await login(other, 'alice');
     await knowsPin(asked, 'alice');

@@ -227,7 +227,8 @@ test('the state API requires the token', async () => {
 soak('a peer that is no longer running at its address does no harm', async () => {
   await shop.instance('login', 'login-a');
   shop.own('login-a');
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3);
   const worker = await one.worker();
   shop.api.remove('EndpointSlice', 'routers-router-3');
   await two.close();

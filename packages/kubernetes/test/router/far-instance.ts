@@ -27,7 +27,8 @@ export class FarInstance {
   }
 
   async start(): Promise<this> {
-    const [space, near] = [this.#space, `${this.#space}n`];
+    const space = this.#space;
+    const near = `${this.#space}n`;
     await ip('netns', 'add', space);
     await ip('link', 'add', near, 'type', 'veth', 'peer', 'name', 'far', 'netns', space);
     await ip('address', 'add', `${this.#router}/30`, 'dev', near);

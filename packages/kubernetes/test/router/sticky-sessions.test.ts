@@ -45,7 +45,8 @@ test('a sticky session from one router applies on the other, whatever the table 
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3);
   assert.deepEqual(new Set(await served(one)), new Set(['login-a']));
   await knowsPins(two);
   const table = shop.own('login-b');
@@ -63,7 +64,8 @@ test('a session that ends through one router has ended at the other, and at one 
   const leaves = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3);
   await served(one, ['alice', 'bob']);
   await knowsPins(two, ['alice', 'bob']);
   shop.own('login-b');
@@ -107,7 +109,8 @@ test('a killed HAProxy is restarted with its peers’ sticky sessions', async ()
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3);
   await served(one);
   await knowsPins(two);
   shop.own('login-b');
@@ -124,7 +127,8 @@ test('sticky sessions on a removed instance are cleared on every router, even if
   const stays = await shop.instance('login', 'login-b');
   shop.own('login-a');
   const late = new FakeApi(shop.api.objects);
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3, { api: late })];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3, { api: late });
   shop.api.tell();
   late.tell();
   await served(one, ['alice']);
@@ -151,7 +155,8 @@ test('a cleared entry that a peer replicates back is ignored and cleared again',
   await shop.instance('login', 'login-b');
   shop.own('login-a');
   const late = new FakeApi(shop.api.objects);
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3, { api: late })];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3, { api: late });
   shop.api.tell();
   late.tell();
   await served(two, ['alice']);

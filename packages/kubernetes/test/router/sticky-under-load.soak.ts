@@ -30,7 +30,8 @@ async function movedRouters(): Promise<[ClusterRouter, ClusterRouter]> {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
-  const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
+  const one = await shop.readyRouter(2);
+  const two = await shop.readyRouter(3);
   for (const user of USERS) await request({ host: one.host, path: '/login', headers: { 'x-user': user } });
   const { epoch } = shop.own('login-b');
   for (const router of [one, two]) {

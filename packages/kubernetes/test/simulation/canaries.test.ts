@@ -11,7 +11,8 @@ import { digest } from '../../src/platform/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
 
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const [GOOD, BAD] = [2, 3];
+const GOOD = 2;
+const BAD = 3;
 const faults = disturbance.filter(({ act }) => act !== 'release' && act !== 'lose');
 
 function specWith(number: number, rollout: object | undefined): object {
@@ -46,7 +47,8 @@ function addTraffic({ api, routers }: Simulation): void {
 
 /** Replays every write, and returns the successive percentages of the users of `pages` that had the new version. */
 function exposure({ api }: Simulation): (number | 'mixed')[] {
-  const [pods, shares] = [new Map<string, boolean>(), [] as (number | 'mixed')[]];
+  const pods = new Map<string, boolean>();
+  const shares = [] as (number | 'mixed')[];
   let structure: string | undefined;
   for (const { kind, name, object } of api.history) {
     if (name === `${APP}-routing`) structure = valueAt(object, 'data', 'structure') as string;
@@ -95,7 +97,8 @@ const ROLLOUT = { steps: [10, 50], hold: '6s' };
 
 for (let seed = FIRST_SEED; seed < FIRST_SEED + inSoak(15, 1); seed += 1)
   test(`users only move forward to a good version, and a bad one stays in its first step (seed ${seed})`, async () => {
-    const [good, bad] = [await released(seed, GOOD, ROLLOUT), await released(seed, BAD, ROLLOUT)];
+    const good = await released(seed, GOOD, ROLLOUT);
+    const bad = await released(seed, BAD, ROLLOUT);
     assert.deepEqual([exposure(good), good.condition('Ready')?.status], [[0, 10, 50, 100], 'True']);
     assert.deepEqual(exposure(bad), [0, 10, 0]);
     assert.match(bad.condition('RolledBack')?.message ?? '', /pages: the new version failed/);
@@ -108,7 +111,7 @@ test('a release ends the same way, in whichever reconciliation its controller is
     [GOOD, [0, 10, 50, 100]],
     [BAD, [0, 10, 0]],
   ] as const)
-    for (let [fatal, turn] = [FIRST_SEED % inSoak(1, 9), Infinity]; fatal < turn; fatal += inSoak(1, 9)) {
+    for (let fatal = FIRST_SEED % inSoak(1, 9), turn = Infinity; fatal < turn; fatal += inSoak(1, 9)) {
       const simulation = new Simulation();
       addTraffic(simulation);
       simulation.want(specWith(1, undefined));
@@ -141,7 +144,8 @@ test('going back waits neither for a paused canary and its contract, nor for a c
   };
   for (const number of [1, GOOD, 1]) await want(specWith(number, paused));
   assert.deepEqual([exposure(simulation), simulation.condition('Ready')?.status], [[0, 10, 0], 'True']);
-  const [app, spec] = [simulation.api.get('App', { name: APP }) ?? assert.fail(), specWith(4, paused)];
+  const app = simulation.api.get('App', { name: APP }) ?? assert.fail();
+  const spec = specWith(4, paused);
   simulation.api.change(app, {
     metadata: { ...app.metadata, annotations: { [ANNOTATIONS.rollback]: digest(spec) } },
   });

@@ -171,7 +171,8 @@ export class Promises {
   }
 
   #checkRefusal({ refused, inForce }: Memory): void {
-    const [before, desired] = [this.#memory.refused, digest(this.#spec)];
+    const before = this.#memory.refused;
+    const desired = digest(this.#spec);
     if (before?.spec === desired)
       assert.notEqual(digest(inForce), desired, 'what was refused is active again');
     // Another spec in between ends the refusal, also when its write arrives after the user has gone back.

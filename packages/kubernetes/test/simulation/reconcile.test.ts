@@ -330,7 +330,8 @@ test('a controller with a stale view of the active spec restores no earlier rele
 test('a controller that hangs before a contract does not apply it after a rollback', async () => {
   for (const atWrite of [0, 1]) {
     const simulation = await installed();
-    const [hears, next] = [simulation.kinds, { ...SECOND, more: false }];
+    const hears = simulation.kinds;
+    const next = { ...SECOND, more: false };
     simulation.release(next);
     for (let round = 0; releaseOf(simulation.memory.accepted, [FIRST, next]) !== next; round += 1) {
       assert.ok(round < MOST_WRITES, 'it is accepted');

@@ -10,7 +10,8 @@ type Tree = Readonly<Record<string, unknown>>;
 export function applied(live: unknown, next: unknown, before: unknown): unknown {
   if (isTree(next)) return appliedTree(isTree(live) ? live : {}, next, isTree(before) ? before : {});
   if (!isNamedList(next)) return next;
-  const [liveItems, beforeItems] = [itemsByName(live), itemsByName(before)];
+  const liveItems = itemsByName(live);
+  const beforeItems = itemsByName(before);
   const nextItems = itemsByName(next);
   const kept = [...liveItems].filter(([name]) => !nextItems.has(name) && !beforeItems.has(name));
   const given = [...nextItems].map(([name, item]) =>

@@ -203,7 +203,8 @@ export class Simulation {
       this.tick();
       quiet = this.api.history.length === before ? quiet + 1 : 0;
     }
-    const [before, { now }] = [this.writes, this.api];
+    const before = this.writes;
+    const { now } = this.api;
     // A deadline that has passed during the quiet ticks would be a good reason to write.
     this.api.now = lookedAt;
     for (const controller of this.controllers) await this.#round(controller);

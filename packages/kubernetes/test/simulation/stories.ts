@@ -46,7 +46,8 @@ export interface Told {
 export async function tell(wanted: Stories): Promise<Told> {
   const cache = new ReconcileCache(SPECS);
   const undisturbed = (await told(0, 0)).state();
-  let [faults, stories] = [0, 0];
+  let faults = 0;
+  let stories = 0;
   for (let { seed } = wanted; faults < wanted.faults; seed += wanted.stride)
     try {
       const simulation = await told(seed, STEPS, { computed: () => cache });

@@ -28,8 +28,12 @@ export function isConsistent({ earlier, later, path }: Consistency): boolean {
   if (earlier.size === later.size) return path.length === 0 && earlier.root.equals(later.root);
   if (earlier.size === 0) return path.length === 0;
   const [first, ...rest] = isPowerOfTwo(earlier.size) ? [earlier.root, ...path] : path;
-  let [own, last] = [earlier.size - 1, later.size - 1];
-  while (isOdd(own)) [own, last] = [half(own), half(last)];
+  let own = earlier.size - 1;
+  let last = later.size - 1;
+  while (isOdd(own)) {
+    own = half(own);
+    last = half(last);
+  }
   const sides = sidesOf(own, last, rest.length);
   if (first === undefined || sides === undefined) return false;
   // The hashes on the left also belong to the earlier tree.
@@ -44,15 +48,20 @@ type Side = 'left' | 'right';
 
 /** Returns the side on which each hash of a path is joined, or undefined if no valid path has this length. */
 function sidesOf(index: number, lastIndex: number, length: number): Side[] | undefined {
-  let [own, last] = [index, lastIndex];
+  let own = index;
+  let last = lastIndex;
   const sides: Side[] = [];
   for (let step = 0; step < length; step += 1) {
     if (last === 0) return undefined;
     if (isOdd(own) || own === last) {
       sides.push('left');
-      while (!isOdd(own) && own !== 0) [own, last] = [half(own), half(last)];
+      while (!isOdd(own) && own !== 0) {
+        own = half(own);
+        last = half(last);
+      }
     } else sides.push('right');
-    [own, last] = [half(own), half(last)];
+    own = half(own);
+    last = half(last);
   }
   return last === 0 ? sides : undefined;
 }

@@ -30,7 +30,9 @@ export function grow(tree: GrowingTree, leaves: readonly Buffer[]): Growth {
   const nodes: TreeNode[] = [];
   let { size } = tree;
   for (const leaf of leaves) {
-    let [hash, level, position] = [leaf, 0, size];
+    let hash = leaf;
+    let level = 0;
+    let position = size;
     // Sizes can exceed the 32 bits of bitwise operators.
     while (position % 2 === 1) {
       hash = nodeHash(frontier.pop() ?? hash, hash);

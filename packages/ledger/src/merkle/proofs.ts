@@ -19,7 +19,8 @@ export class ProofMaker {
   /** Proves that the leaf at `index` (from 0) is in the tree of `size` leaves. */
   async inclusion(index: number, size: number): Promise<Buffer[]> {
     const path: Promise<Buffer>[] = [];
-    let [from, to] = [0, size];
+    let from = 0;
+    let to = size;
     while (to - from > 1) {
       const middle = from + largestPowerBelow(to - from);
       const isLeft = index < middle;
@@ -34,7 +35,8 @@ export class ProofMaker {
   async consistency(earlier: number, size: number): Promise<Buffer[]> {
     const path: Promise<Buffer>[] = [];
     if (earlier === 0 || earlier === size) return [];
-    let [from, to] = [0, size];
+    let from = 0;
+    let to = size;
     // Descend until the remaining range is a complete subtree of the earlier tree.
     while (earlier !== to) {
       const middle = from + largestPowerBelow(to - from);

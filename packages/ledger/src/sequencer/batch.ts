@@ -213,7 +213,8 @@ async function findSubmitted(
 }
 
 function found(row: Row): [string, ExistingEntry] {
-  const [log, key] = [String(row['log']), String(row['entry_key'])];
+  const log = String(row['log']);
+  const key = String(row['entry_key']);
   if (row['seq'] === null) return [keyOf({ log, key }), { isSame: (other) => row['payload'] === other }];
   const hash = bufferOf(row['payload_hash']).toString('hex');
   const { salt } = row;

@@ -142,7 +142,8 @@ export class Sequencer {
     const { url, queue, guard, clock } = this.#parts;
     using watch = new SubmissionWatch(url, () => queue.wake());
     const writer = new BatchWriter(session, (log, tree) => guard.trusts(log, tree));
-    let [renewedAt, busyAt] = [0, 0];
+    let renewedAt = 0;
+    let busyAt = 0;
     while (!signal.aborted) {
       this.#movedAt = clock();
       if (clock() - renewedAt > RENEW_EVERY) {

@@ -51,7 +51,8 @@ export class Followers {
     const hasEntry = (): boolean => (this.#sizes.get(log) ?? 0) >= next;
     if (hasEntry() || signal.aborted) return hasEntry();
     const { promise, resolve: wake } = Promise.withResolvers<void>();
-    const [waiter, waiters] = [{ next, wake }, this.#waiters.get(log) ?? new Set<Waiter>()];
+    const waiter = { next, wake };
+    const waiters = this.#waiters.get(log) ?? new Set<Waiter>();
     const timer = setTimeout(wake, timeoutMs);
     const onAbort = (): void => wake();
     signal.addEventListener('abort', onAbort);

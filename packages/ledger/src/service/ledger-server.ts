@@ -162,7 +162,8 @@ function decoded(part: string): string {
 }
 
 function isSame(given: string, token: string): boolean {
-  const [one, other] = [Buffer.from(given), Buffer.from(token)];
+  const one = Buffer.from(given);
+  const other = Buffer.from(token);
   return one.length === other.length && timingSafeEqual(one, other);
 }
 
@@ -202,7 +203,7 @@ async function stream(
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
   response.flushHeaders();
   // The first read does not wait, because the size of the log may not be known yet.
-  for (let [next, hasMore] = [from, true]; !end.aborted;) {
+  for (let next = from, hasMore = true; !end.aborted;) {
     const entries: Entry[] = hasMore ? await followers.page(log, next) : [];
     if (end.aborted) break;
     next += entries.length;

@@ -28,7 +28,9 @@ export async function runLedger(
   signal: AbortSignal,
 ): Promise<void> {
   const { databaseUrl: url, host, port, address, instance, app } = settings;
-  const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new GrowthNotifier()];
+  const reader = new LogReader(url);
+  const queue = new AppendQueue();
+  const news = new GrowthNotifier();
   const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
   guard.onCheckDue = () => queue.wake();
   const followers = new Followers(reader);

@@ -32,7 +32,8 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
     (await new FileLeaseStore(leaseFolder(state)).read().catch(() => undefined))?.primary ?? DATABASE;
   return {
     async servers() {
-      const [records, first] = [await running(), await primary()];
+      const records = await running();
+      const first = await primary();
       const admin = (): Account =>
         parseAccounts('', readAccountFiles(join(state.generated, 'database'))).admin;
       return records

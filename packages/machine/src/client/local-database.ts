@@ -32,7 +32,8 @@ export async function localDatabase(
   const password = await storedPassword(state, user);
   if (password === undefined) throw await notRunning({ state });
   const endpoint = await databaseEndpoint(state);
-  const [host, port] = [endpoint.host, writePort(endpoint, database, user)];
+  const host = endpoint.host;
+  const port = writePort(endpoint, database, user);
   return {
     url: connectionUrl({ user, password, host, port, database: database.name }),
     accounts: servicesWithAccount(app).map(({ name }) => serviceUser(name)),

@@ -123,7 +123,8 @@ export class Controller<P extends ResolvedApp> {
    */
   async want(app: App, { hasNewCode = false, onAccepted = (): void => undefined } = {}): Promise<void> {
     const check = (latest: P): void => {
-      const [desired, observed] = [this.store.desired, this.#observed];
+      const desired = this.store.desired;
+      const observed = this.#observed;
       const closed = desired && observed && downgradeBlocker(latest, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
       onAccepted();
@@ -194,7 +195,8 @@ export class Controller<P extends ResolvedApp> {
 
   /** Returns the version from which a job starts now. */
   jobVersion(): P | undefined {
-    const [{ desired }, observed] = [this.store, this.#observed];
+    const { desired } = this.store;
+    const observed = this.#observed;
     return observed && desired?.[jobVersion({ desired, observed })];
   }
 

@@ -135,7 +135,8 @@ export class DesiredStore<P extends ResolvedApp> {
   async renew(): Promise<void> {
     await this.#inTurn(async () => {
       const state = await this.#resolvedAgain([]);
-      [this.#latest, this.#state] = [this.#latest && (await this.prepare(this.#latest.app)), state];
+      this.#latest = this.#latest && (await this.prepare(this.#latest.app));
+      this.#state = state;
     });
   }
 
@@ -214,7 +215,9 @@ export class DesiredStore<P extends ResolvedApp> {
     const overrides = { ...this.#overrides, ...changes, refusal };
     const code = { active: codeOf(active), accepted: codeOf(accepted) };
     await this.#store.save({ ...state, ...overrides, active: active?.app, accepted: accepted?.app, code });
-    [this.#state, this.#overrides, this.#latest] = [state, overrides, latest];
+    this.#state = state;
+    this.#overrides = overrides;
+    this.#latest = latest;
   }
 
   async #inTurn(work: () => Promise<void>): Promise<void> {

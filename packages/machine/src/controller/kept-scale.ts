@@ -12,7 +12,8 @@ export function keptScale(
   const before = new Map(active?.services.map(({ name, instances }) => [name, instances]));
   const after = new Map(app.services.map(({ name, instances }) => [name, instances]));
   const kept = Object.entries(scale).filter(([name, count]) => {
-    const [was, now] = [before.get(name), after.get(name)];
+    const was = before.get(name);
+    const now = after.get(name);
     return now !== undefined && now.min === was?.min && now.max === was.max && count <= now.max;
   });
   return Object.fromEntries(kept);

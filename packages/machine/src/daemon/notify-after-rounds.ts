@@ -28,7 +28,8 @@ export function notifyAfterRounds(
         mayAct: () => !stopping.aborted,
       }),
     ));
-    const [status, settings] = [controller.status(), controller.store.app.notify];
+    const status = controller.status();
+    const settings = controller.store.app.notify;
     if (status !== undefined && settings !== undefined) await notifications.observe(status, settings, test);
     controller.notifyStatus = notifications.status();
     return controller.notifyStatus.test;

@@ -4,10 +4,14 @@ import { setImmediate } from 'node:timers/promises';
 import { Rest } from './rest.ts';
 
 test('every client that ends an idle pause waits for the same catch-up, and later ones do not wait', async () => {
-  let [now, catchUps] = [0, 0];
+  let now = 0;
+  let catchUps = 0;
   const done = Promise.withResolvers<void>();
   const rest = new Rest(
-    () => ((catchUps += 1), done.promise),
+    () => {
+      catchUps += 1;
+      return done.promise;
+    },
     () => now,
   );
   now = 9_000;

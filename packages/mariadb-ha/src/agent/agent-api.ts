@@ -160,7 +160,8 @@ function memberRoutes(agent: Pick<DatabaseAgent, 'member'>, self: string | undef
       return [await replyText(member.comparison.own.ask(question.data)), 200];
     },
     'GET /copy': async (c) => {
-      const [{ member }, { response }] = [agent, c];
+      const { member } = agent;
+      const { response } = c;
       const secret = /^Bearer (.*)$/.exec(headerOf(c, 'authorization') ?? '')?.[1] ?? '';
       if (member === undefined || !hasCertificate(c) || !member.logins.mayClone(secret)) return ONLY_MEMBERS;
       if (!member.mayDonate) return ['its data is not verified to be up to date', 503];

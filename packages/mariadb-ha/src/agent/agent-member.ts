@@ -97,7 +97,8 @@ export class AgentMember {
 
   constructor(deps: AgentMemberDependencies) {
     const { membership, coordination, settings, searchPath, log, signal } = deps;
-    const [{ self }, { dataFolder: folder, scratchFolder: scratch, database }] = [membership, settings];
+    const { self } = membership;
+    const { dataFolder: folder, scratchFolder: scratch, database } = settings;
     this.#deps = deps;
     const certificate = (): Promise<string> => this.logins.certificate();
     const stretch = (ms: number): number => this.#lifecycle.keeper.stretch(ms);
@@ -212,7 +213,8 @@ export class AgentMember {
 
   #newLifecycle(): MemberLifecycle {
     const { membership, coordination, supervisor, settings } = this.#deps;
-    const [{ self, failoverTimeout: baseTimeout }, { store }] = [membership, coordination];
+    const { self, failoverTimeout: baseTimeout } = membership;
+    const { store } = coordination;
     return new MemberLifecycle({
       ...this.#deps,
       self,
@@ -344,7 +346,8 @@ export class AgentMember {
 
   /** Its data is known to differ from the primary's, so it serves no clients and gives no clones. */
   get differs(): boolean {
-    const [{ lease }, { self }] = [this.#lifecycle.keeper, this.#deps.membership];
+    const { lease } = this.#lifecycle.keeper;
+    const { self } = this.#deps.membership;
     return lease?.primary !== self && differs(lease, self);
   }
 
@@ -365,7 +368,8 @@ export class AgentMember {
 
   /** At rest, resolves when the lease changes, or well before the proxy's check for this role would time out. */
   async whileResting(as: 'primary' | 'replica'): Promise<void> {
-    const [{ member, keeper, stopped }, { failoverTimeout }] = [this.#lifecycle, this.#deps.membership];
+    const { member, keeper, stopped } = this.#lifecycle;
+    const { failoverTimeout } = this.#deps.membership;
     const timeout = as === 'primary' ? checkTimeout(failoverTimeout) : failoverTimeout;
     if (member.isResting) await keeper.nextChange(Math.min(LONGEST_HOLD[as], 0.8 * timeout), stopped);
   }

@@ -215,7 +215,8 @@ export class DatabaseAgent {
       },
       signal,
     });
-    [this.#child, this.#server] = [child, server];
+    this.#child = child;
+    this.#server = server;
     const over = new AbortController();
     const proxy = this.#runProxy(over.signal).catch((error: unknown) =>
       this.#deps.log(messageOf(error), 'error'),

@@ -86,7 +86,8 @@ export class MemberLifecycle {
 
   /** The part of the member's state by which the others follow changes. */
   get report(): Pick<MemberState, 'topology' | 'wanted' | 'restore' | 'isStopping'> {
-    const [{ topology, restore }, { desired, signal }] = [this.generation, this.#deps];
+    const { topology, restore } = this.generation;
+    const { desired, signal } = this.#deps;
     return {
       topology,
       wanted: desired,
@@ -110,7 +111,8 @@ export class MemberLifecycle {
     const { self, desired, isArchived, repair, signal, log } = this.#deps;
     this.#runMember();
     while (this.#phase.kind !== 'exiting') {
-      const [{ topology }, result] = [this.generation, await this.#work(this.#phase)];
+      const { topology } = this.generation;
+      const result = await this.#work(this.#phase);
       const now = {
         lease: this.keeper.stored,
         acceptsWrites: this.member.acceptsWrites,
@@ -192,7 +194,8 @@ export class MemberLifecycle {
 
   /** No acknowledged write is lost, and no half-finished transaction is left to a server that could not recover it. */
   async #commit(change: Partial<Generation>): Promise<void> {
-    const [{ self, server, admin }, { lease }] = [this.#deps, this.keeper];
+    const { self, server, admin } = this.#deps;
+    const { lease } = this.keeper;
     // A member that has taken over since the decision may lack writes, and has no restored data.
     if (lease?.primary !== self) return;
     const session = await server.connect(admin, TIMING.statement);
@@ -248,7 +251,8 @@ export class MemberLifecycle {
 
   /** A standby keeps acknowledging writes until another replica has its role, because they would wait for that otherwise. */
   async #resign(): Promise<void> {
-    const [{ self, clock, log }, { keeper }] = [this.#deps, this];
+    const { self, clock, log } = this.#deps;
+    const { keeper } = this;
     const isStandby = ({ standby, state, wanted: target }: DatabaseLease): boolean =>
       standby?.id === self && state === 'active' && target === null;
     const began = clock();
@@ -295,7 +299,8 @@ export class MemberLifecycle {
 
   /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
   async #switchOver(): Promise<void> {
-    const [{ self, clock, log }, { keeper }] = [this.#deps, this];
+    const { self, clock, log } = this.#deps;
+    const { keeper } = this;
     const began = clock();
     let limit = 0;
     await this.#requestSwitchover();

@@ -83,7 +83,8 @@ export class MemberNews {
       const run = runId();
       this.#checkingSince = clock();
       const access = this.feed.hasFollowers ? await checkReplica().catch((): Access => 'closed') : 'closed';
-      [this.#replica, this.#checkingSince] = [{ access, runId: run }, undefined];
+      this.#replica = { access, runId: run };
+      this.#checkingSince = undefined;
       if (this.feed.hasFollowers) this.feed.publish();
     }
   }

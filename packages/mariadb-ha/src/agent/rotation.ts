@@ -25,7 +25,8 @@ export function generateNextValues(files: AccountFiles): FileChanges {
 /** Step 2: makes the new values the ones that clients are given. */
 export function activateNextValues(files: AccountFiles): FileChanges {
   const changes = changing(files).flatMap((name): [string, string | null][] => {
-    const [now, next] = [files[name], files[NEXT + name]];
+    const now = files[name];
+    const next = files[NEXT + name];
     if (now === undefined || next === undefined) return [];
     // If this step was interrupted, the old value has already been saved.
     const kept: [string, string][] = now === next ? [] : [[BEFORE + name, now]];

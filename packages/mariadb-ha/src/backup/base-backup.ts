@@ -45,7 +45,8 @@ export function writeBaseBackup(
     const zstd = startTool([...DIES_WITH_PARENT, 'zstd', '-1', '--check'], place, signal);
     const { child, done } = startTool([...DIES_WITH_PARENT, 'mariadb-backup', ...args], place, signal, zstd);
     try {
-      const [{ stdout }, { stderr }] = [zstd.child, child];
+      const { stdout } = zstd.child;
+      const { stderr } = child;
       if (stdout === null || stderr === null) throw new OperationError('mariadb-backup has no output');
       let bytes = 0;
       stdout.on('data', (chunk: Buffer) => (bytes += chunk.length)).pipe(output, { end: false });

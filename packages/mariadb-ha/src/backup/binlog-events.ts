@@ -89,7 +89,9 @@ export class EventSplitter {
       this.#left = Math.max(0, size - rest.length);
       rest = rest.subarray(size);
     }
-    [this.#held, this.#size, this.#needed] = [rest.length === 0 ? [] : [rest], rest.length, sizeOf(rest)];
+    this.#held = rest.length === 0 ? [] : [rest];
+    this.#size = rest.length;
+    this.#needed = sizeOf(rest);
   }
 }
 
@@ -216,13 +218,15 @@ export class TransactionTracker {
     const event = this.#event;
     if (event.left > 0) this.#open?.addFragment(event.type, bytes, event.left);
     else {
-      [event.type, event.left] = [bytes.readUInt8(4), sizeOf(bytes)];
+      event.type = bytes.readUInt8(4);
+      event.left = sizeOf(bytes);
       // A transaction that a crash left incomplete is followed by the next GTID.
       if (event.type === GTID) this.#open = new OpenTransaction(bytes);
       event.isLast = event.type !== GTID && this.#open?.add(bytes) === true;
     }
     event.left -= bytes.length;
-    const [transaction, isLast] = [this.#open, event.isLast && event.left === 0];
+    const transaction = this.#open;
+    const isLast = event.isLast && event.left === 0;
     if (isLast) this.#open = undefined;
     return transaction && { transaction, isLast };
   }

@@ -130,7 +130,8 @@ export async function* readTransactions(
   path: string,
   { start, end, maxBytes, onChunk }: ReadOptions,
 ): AsyncGenerator<StoredTransaction, void> {
-  const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+  const splitter = new EventSplitter();
+  const tracker = new TransactionTracker();
   let offset = start;
   let current: { transaction?: Transaction; start: number; events?: Buffer[] } = { start };
   function* transactionsIn(chunk: Buffer): Generator<StoredTransaction, void> {

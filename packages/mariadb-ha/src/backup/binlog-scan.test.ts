@@ -52,7 +52,8 @@ test('a large row is passed on in fragments, and has the fingerprint that it wou
     fc.property(fc.array(fc.oneof(fc.nat(bytes.length), nearEnd)), (places) => {
       const regular = Array.from({ length: 20 }, (_, index) => index * 100_000);
       const cuts = [...regular, ...places].toSorted((a, b) => a - b);
-      const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+      const splitter = new EventSplitter();
+      const tracker = new TransactionTracker();
       const events = cuts.flatMap((at, index) => splitter.push(bytes.subarray(at, cuts[index + 1])));
       assert.ok(Buffer.concat(events).equals(bytes) && events.every(({ length }) => length < 400_000));
       const ended = events.map((event) => tracker.add(event)).filter((found) => found?.isLast);
@@ -111,7 +112,8 @@ test('damage in the last log is not taken for its end while anything but zeros f
   const position = (await lastPosition(data, { sequence: 1 })) ?? assert.fail();
   const cursor = (await locate(data, position)) ?? assert.fail();
   const path = join(data, cursor.file);
-  const [whole, end] = [readFileSync(path), cursor.offset + transaction(2, 'b').length];
+  const whole = readFileSync(path);
+  const end = cursor.offset + transaction(2, 'b').length;
   for (const begin of [cursor.offset, end - 6]) {
     writeFileSync(path, Buffer.from(whole).fill(0, begin, end));
     await assert.rejects(scan(data, position, cursor, { sequence: 9 }), /the binary log is corrupt/);

@@ -182,7 +182,8 @@ export async function scan(
   if (!files.includes(cursor.file)) return undefined;
   const read = new Batches(after, cursor);
   for (const file of files.slice(files.indexOf(cursor.file))) {
-    const [path, end] = [join(data, file), endOf(file, limit)];
+    const path = join(data, file);
+    const end = endOf(file, limit);
     const header = end === 0 ? undefined : await readLogHeader(path);
     if (header === undefined) continue;
     read.enter(file, header.format);
@@ -231,7 +232,8 @@ class Batches {
     if (group?.file === file && belongTogether(group.transactions[0], stored))
       group.transactions.push(stored);
     else this.#groups.push({ file, format: this.#format, transactions: [stored] });
-    [this.#sequence, this.#isUnproven] = [sequence, false];
+    this.#sequence = sequence;
+    this.#isUnproven = false;
     this.cursor = { file, offset: stored.end };
     this.size += stored.end - stored.start;
     return true;

@@ -102,7 +102,9 @@ class Digest {
   #lockedUntil: number | undefined;
 
   constructor(snapshot: ServerSession, direct: ServerSession, signal: AbortSignal) {
-    [this.#snapshot, this.#direct, this.#signal] = [snapshot, direct, signal];
+    this.#snapshot = snapshot;
+    this.#direct = direct;
+    this.#signal = signal;
   }
 
   async *lines(database: string, omitted: readonly OmittedTable[]): AsyncGenerator<DigestLine, void> {
@@ -175,7 +177,8 @@ class Digest {
     const table = await describeTable(this.#snapshot, listed);
     // A session that has locked tables can read no others, and the row of a sequence is the same in any snapshot.
     const session = listed.engine === 'InnoDB' || listed.kind === 'sequence' ? this.#snapshot : this.#direct;
-    let [rows, began]: [number, number] = [RANGE.firstRows, performance.now()];
+    let rows: number = RANGE.firstRows;
+    let began: number = performance.now();
     for await (const range of rangesOf(session, table, () => rows)) {
       const checksum = await checksumOf(session, table, range);
       const took = performance.now() - began;

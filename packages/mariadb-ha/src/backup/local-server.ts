@@ -202,7 +202,8 @@ export class LocalServer implements BackupServer {
     signal?: AbortSignal,
     progress?: OnProgress,
   ): Promise<LogRead | null> {
-    const [data, onChunk] = [this.#dataOf(beforeRestore), onChunkOf(signal, progress)];
+    const data = this.#dataOf(beforeRestore);
+    const onChunk = onChunkOf(signal, progress);
     const isProven =
       until === undefined
         ? beforeRestore !== undefined
@@ -224,7 +225,8 @@ export class LocalServer implements BackupServer {
 
   async base({ id, database }: BaseRequest, signal: AbortSignal): Promise<Readable> {
     const { socketPath, admin, role } = this.#deps;
-    const [omitted, settings] = [await this.#omitted(database), await this.#settings()];
+    const omitted = await this.#omitted(database);
+    const settings = await this.#settings();
     const exclusions = exclusionArguments(omitted);
     const source = { place: this.#tools, socketPath, admin: await admin(), exclusions };
     const output = new PassThrough({ highWaterMark: STREAM_BUFFER_BYTES });
@@ -265,7 +267,8 @@ export class LocalServer implements BackupServer {
 
   async digest({ database }: { readonly database: string }, signal: AbortSignal): Promise<Readable> {
     const { socketPath, admin } = this.#deps;
-    const [{ digestLive }, omitted] = [await import('./live-digest.ts'), await this.omitted({ database })];
+    const { digestLive } = await import('./live-digest.ts');
+    const omitted = await this.omitted({ database });
     const open = async (): Promise<ServerSession> =>
       ServerSession.open(socketPath, await admin(), DIGEST_TIMEOUT_MS);
     const text = async function* (): AsyncGenerator<string, void> {

@@ -63,7 +63,9 @@ export async function abandonRestore(folder: string): Promise<void> {
 export async function swapInRestore(folder: string): Promise<void> {
   const number = await pendingRestore(folder);
   if (number === undefined) return;
-  const [data, pending, replaced] = [join(folder, 'data'), pendingData(folder), replacedData(folder, number)];
+  const data = join(folder, 'data');
+  const pending = pendingData(folder);
+  const replaced = replacedData(folder, number);
   if (existsSync(data)) {
     // It is still the same database for the platform's record.
     const stamp = await readIfThere(join(data, STAMP_FILE));

@@ -139,7 +139,9 @@ export class AgentServer implements MemberServer {
   }
 
   acceptDamage(): void {
-    [this.#damage, this.#failedStarts, this.obstacle] = [undefined, 0, undefined];
+    this.#damage = undefined;
+    this.#failedStarts = 0;
+    this.obstacle = undefined;
     this.#deps.child.corruption = undefined;
   }
 
@@ -231,7 +233,8 @@ export class AgentServer implements MemberServer {
 
   async #checkTables(): Promise<void> {
     const session = await this.connect(await this.#deps.admin(), CHECK_TIMEOUT);
-    [this.#failedStarts, this.obstacle] = [0, undefined];
+    this.#failedStarts = 0;
+    this.obstacle = undefined;
     this.#damage = await brokenTable(session, () => performance.now()).finally(() => session.close());
   }
 

@@ -73,9 +73,13 @@ test('a running read may take any time, and its connection is closed a moment af
 });
 
 test('a read that ends during the switchover gets that moment too, and one that begins during it gets nothing', async () => {
-  const [ending, beginning]: [FakeConnection, FakeConnection] = [{ began: -1 }, {}];
+  const ending: FakeConnection = { began: -1 };
+  const beginning: FakeConnection = {};
   const server = new FormerPrimary(ending, beginning);
-  await server.switchOver(() => void ([ending.began, beginning.began] = [undefined, 0]));
+  await server.switchOver(() => {
+    ending.began = undefined;
+    beginning.began = 0;
+  });
   assert.deepEqual(server.killed, [1]);
   assert.deepEqual(await server.after(READ_TIMING.leave), [1, 0]);
 });

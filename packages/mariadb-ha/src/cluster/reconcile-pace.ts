@@ -77,8 +77,10 @@ export class ReconcilePace {
    * @param count a counter of transactions
    */
   noteWrites(count: number): void {
-    [this.#isAdvancing, this.#count] = [count !== this.#count, count];
-    const [before, at] = [this.#writes, this.#deps.clock()];
+    this.#isAdvancing = count !== this.#count;
+    this.#count = count;
+    const before = this.#writes;
+    const at = this.#deps.clock();
     if (before !== undefined && at - before.at < WINDOW) return;
     const rate = before === undefined ? 0 : (1_000 * (count - before.count)) / (at - before.at);
     this.#writes = { count, at };

@@ -55,7 +55,8 @@ export async function unblockClone(
 export function blockingConnections(statements: readonly ServerRow[], admin: string): number[] {
   const waitingFor = (what: string): ServerRow[] =>
     statements.filter(({ state }) => String(state).startsWith(`Waiting for ${what}`));
-  const [leaders, keptOut] = [waitingFor('semi-sync ACK'), waitingFor('backup lock')];
+  const leaders = waitingFor('semi-sync ACK');
+  const keptOut = waitingFor('backup lock');
   if (leaders.length === 0 || keptOut.length === 0) return [];
   const followers = statements.filter(
     (one) =>

@@ -82,7 +82,8 @@ export class CoWriterRole {
     this.#sentAt = clock();
     const session = (this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.response)));
     const status = await readWsrepStatus(session);
-    [this.#status, this.#sentAt] = [status, undefined];
+    this.#status = status;
+    this.#sentAt = undefined;
     if (this.isDesired && status.isSynced && this.#isKnown) await this.#open(session);
     else if (!this.isDesired && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
     await this.#flush(session, status);

@@ -156,7 +156,8 @@ for (const [step, isSlow] of [
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]);
     const observed: boolean[] = [];
-    let [now, polls] = [1_000, 0];
+    let now = 1_000;
+    let polls = 0;
     const change = async (fields: LeaseChange): Promise<boolean> => {
       if (!isSlow(fields)) return true;
       while (observed.length < 3) {
@@ -182,9 +183,15 @@ for (const [step, isSlow] of [
 
 test('a writer whose server hangs during a failover kills that server', async () => {
   const over = new AbortController();
-  let [lease, now, timeouts, isKilled] = [PROMOTING, 0, 0, false];
+  let lease = PROMOTING;
+  let now = 0;
+  let timeouts = 0;
+  let isKilled = false;
   const change = async ({ state }: LeaseChange): Promise<boolean> => {
-    if (state === 'active') [lease, now] = [{ ...lease, primary: 'b', epoch: 2 }, now + 5_000];
+    if (state === 'active') {
+      lease = { ...lease, primary: 'b', epoch: 2 };
+      now = now + 5_000;
+    }
     return true;
   };
   const run = async (): Promise<void> => {
@@ -289,7 +296,8 @@ test('a partitioned server gets time to reconnect, but not one whose group conne
 
 test('a server that refuses to bootstrap is killed', async () => {
   const over = new AbortController();
-  let [now, attempts] = [0, 0];
+  let now = 0;
+  let attempts = 0;
   const run = async (sql = ''): Promise<void> => {
     if (!sql.includes('pc.bootstrap')) return;
     if ((attempts += 1) > 3) over.abort();

@@ -132,7 +132,8 @@ export class GaleraMember implements ClusterMember {
   }
 
   async prepareStop(): Promise<void> {
-    const [running, { lease }] = [this.#running, this.#deps.keeper];
+    const running = this.#running;
+    const { lease } = this.#deps.keeper;
     if (running === undefined || lease === undefined) return;
     if (this.acceptsWrites) {
       await this.#writer.stop(lease, running, () => this.#pollStatus(lease, running, true));

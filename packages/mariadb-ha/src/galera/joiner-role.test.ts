@@ -22,7 +22,8 @@ type Report = Partial<GaleraState> | undefined;
 
 /** Returns a function that shows the last member the others' reports at a time, and returns what it then does. */
 function lastMember(position: string | null, others: readonly string[]) {
-  let [now, action] = [0, 'wait'];
+  let now = 0;
+  let action = 'wait';
   let reports: readonly Report[] = [];
   const joiner = new JoinerRole(
     {
@@ -47,7 +48,9 @@ function lastMember(position: string | null, others: readonly string[]) {
     (problem) => assert.fail(problem),
   );
   return async (time: number, ...states: readonly Report[]): Promise<string> => {
-    [now, action, reports] = [time, 'wait', states];
+    now = time;
+    action = 'wait';
+    reports = states;
     await joiner.begin(LEASE);
     return action;
   };

@@ -227,12 +227,14 @@ export class JoinerRole {
     log(`clones the data of ${from}`);
     this.#isCloning = true;
     await server.cloneFrom(member, { isRedundant }).catch((error: unknown) => {
-      [this.#isCloning, this.#failedDonor] = [false, from];
+      this.#isCloning = false;
+      this.#failedDonor = from;
       throw error;
     });
     this.#failedDonor = undefined;
     this.#position = undefined;
-    [this.#clones, this.#clonedAt] = [this.#clones + 1, clock()];
+    this.#clones = this.#clones + 1;
+    this.#clonedAt = clock();
     this.#backoff = NO_BACKOFF;
   }
 

@@ -56,7 +56,8 @@ test('servers join one at a time, but do not wait forever', () => {
 });
 
 test('servers clone one at a time, so that the next one has another donor', () => {
-  const [fresh, writer] = [standing('c', null), part('a', 9)];
+  const fresh = standing('c', null);
+  const writer = part('a', 9);
   assert.deepEqual(next([fresh, writer, standing('b', null)]), { kind: 'queue', behind: 'b' });
   const copying = standing('b', null, { copies: true });
   for (const isOverdue of [true, false])
@@ -95,7 +96,9 @@ test('exactly one of the waiting members goes next, whatever their volumes hold,
 });
 
 test('after a clone has failed, another donor is tried if there is one', () => {
-  const [fresh, writer, failed] = [standing('c', null), part('a', 9), { failedDonor: 'b' }];
+  const fresh = standing('c', null);
+  const writer = part('a', 9);
+  const failed = { failedDonor: 'b' };
   assert.partialDeepStrictEqual(next([fresh, writer, part('b', 9)], {}, failed), { from: 'a' });
   assert.partialDeepStrictEqual(next([fresh, part('b', 9)], {}, failed), { from: 'b' });
 });

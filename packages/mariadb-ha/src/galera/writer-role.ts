@@ -285,7 +285,8 @@ export class WriterRole {
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
   async #close(running: RunningServer, cause: 'switchover' | 'failover'): Promise<void> {
-    const [{ admin, withdrawn }, { session }] = [this.#deps, running];
+    const { admin, withdrawn } = this.#deps;
+    const { session } = running;
     const staysWritable = this.#staysWritable();
     if (!staysWritable) await session.run('SET GLOBAL read_only = 1');
     this.#fence();
@@ -323,7 +324,8 @@ export class WriterRole {
   }
 
   async #switchOverTo(target: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
-    const [{ epoch }, { others, fetchState, keeper, log }] = [lease, this.#deps];
+    const { epoch } = lease;
+    const { others, fetchState, keeper, log } = this.#deps;
     const states = await Promise.all(others.filter(({ id }) => id === target).map(fetchState));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))

@@ -7,7 +7,8 @@ import { chosenByOperator } from './first-start.ts';
 
 /** Returns the lease after a member has published its notice, with this change made during its election. */
 async function raisedAfter(change: LeaseChange): Promise<DatabaseLease> {
-  let [stored, now] = [NO_LEASE, 0];
+  let stored = NO_LEASE;
+  let now = 0;
   const stop = new AbortController();
   const keeper = new LeaseKeeper({
     self: 'db-1',

@@ -12,11 +12,9 @@ async function startOf(logs: string, applied: number): Promise<string> {
   for (const name of names) {
     const events = name.split('').map((letter) => {
       const event = Buffer.alloc(31);
-      [event[4], event[9], event[19]] = [
-        { f: 15, r: 23, c: 16 }[letter] ?? 162,
-        event.length,
-        Number(letter),
-      ];
+      event[4] = { f: 15, r: 23, c: 16 }[letter] ?? 162;
+      event[9] = event.length;
+      event[19] = Number(letter);
       return event;
     });
     await writeFile(join(folder.path, name), Buffer.concat([Buffer.alloc(4), ...events]));

@@ -12,11 +12,15 @@ export interface RelayStart {
 }
 
 /** A log begins with 4 magic bytes. Each event has a header of 19 bytes, with its type at offset 4 and its length at offset 9. */
-const [MAGIC, HEADER, TYPE_AT, LENGTH_AT] = [4, 19, 4, 9];
+const MAGIC = 4;
+const HEADER = 19;
+const TYPE_AT = 4;
+const LENGTH_AT = 9;
 /** Stop, rotate, format description, heartbeat, checkpoint and GTID list events belong to no transaction, and a commit has no rows. */
 const WITHOUT_CHANGES = new Set([3, 4, 15, 27, 161, 163, 16]);
 /** The body of a GTID event begins with its sequence number. */
-const [GTID, SEQUENCE_BYTES] = [162, 8];
+const GTID = 162;
+const SEQUENCE_BYTES = 8;
 
 /**
  * @param applied the sequence number of the last transaction that the server has
@@ -49,7 +53,7 @@ export async function relayStart(
 async function beforeFirstGtid(
   file: string,
 ): Promise<{ continues: boolean; offset: number; sequence: number }> {
-  for (let [at, offset, continues] = [MAGIC, 0, false]; ; offset += 1) {
+  for (let at = MAGIC, offset = 0, continues = false; ; offset += 1) {
     const event = await readRange(file, at, HEADER + SEQUENCE_BYTES);
     if (event.length < HEADER + SEQUENCE_BYTES) return { continues, offset, sequence: Infinity };
     const type = event.readUInt8(TYPE_AT);

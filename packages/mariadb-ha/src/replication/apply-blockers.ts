@@ -88,15 +88,12 @@ export class ApplyBlockers {
     this.#isWatching = true;
     void this.#watch()
       .catch((error: unknown) => this.#failed(messageOf(error)))
-      .then(
-        () =>
-          ([this.#isWatching, this.#blockers, this.#isUnknown, this.#altersSince] = [
-            false,
-            [],
-            false,
-            undefined,
-          ]),
-      );
+      .then(() => {
+        this.#isWatching = false;
+        this.#blockers = [];
+        this.#isUnknown = false;
+        this.#altersSince = undefined;
+      });
   }
 
   async #watch(): Promise<void> {

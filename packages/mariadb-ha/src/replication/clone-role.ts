@@ -115,7 +115,8 @@ export class CloneRole {
 
   /** A schema change since the last clone is a new cause, even if the error is the same. */
   #isRepeatedFailure(failure: string | undefined, lease: DatabaseLease): boolean {
-    const [last, { epoch }] = [this.#last, lease];
+    const last = this.#last;
+    const { epoch } = lease;
     return (
       !mayDiffer(lease, this.#deps.self.id) &&
       last !== undefined &&

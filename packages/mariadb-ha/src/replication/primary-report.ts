@@ -43,7 +43,8 @@ export class PrimaryReport {
     const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
       await sleep(untilTick(this.#pace.isResting ? TIMING.restPoll : TIMING.poll, clock()), signal);
-      const [running, { lease }] = [serving(), keeper];
+      const running = serving();
+      const { lease } = keeper;
       if (running === undefined || lease?.state !== 'active') {
         await keeper.untilHeld(signal);
         this.#since = clock();

@@ -188,7 +188,8 @@ export class PrimaryRole {
 
   async #isClear(member: MemberAddress, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     if (await this.#gate.isHeld(member.id, lease)) {
-      [this.#requestedSince, this.#expectedSince] = [undefined, undefined];
+      this.#requestedSince = undefined;
+      this.#expectedSince = undefined;
       return false;
     }
     return (await this.#gate.isClear(running.session, lease)) && this.#isTargetReady(member, lease, running);
@@ -206,7 +207,8 @@ export class PrimaryRole {
     const { fetchRunning, keeper, log, clock } = this.#deps;
     this.#requestedSince ??= clock();
     const waitedFor = clock() - this.#requestedSince;
-    const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
+    const patience = this.#limit('patience');
+    const catchUpFirst = this.#limit('catchUpFirst');
     const state = await fetchRunning(member);
     if (state !== undefined) {
       const lacks = (await binlogSequence(session)) - sequenceOf(state.gtid);
@@ -225,7 +227,8 @@ export class PrimaryRole {
     if (total !== this.#acknowledged || waiting === 0) this.#progressedAt = now;
     if (total !== this.#acknowledged) this.#acknowledgedAt = now;
     this.#acknowledged = total;
-    const [after, nudgeAgain] = [this.#limit('nudge'), this.#limit('nudgeAgain')];
+    const after = this.#limit('nudge');
+    const nudgeAgain = this.#limit('nudgeAgain');
     if (now - this.#progressedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
     this.#nudgedAt = now;
     void nudge(this.#deps);

@@ -39,7 +39,10 @@ export class ReplicaFlushing {
    */
   async recover(session: ServerSession): Promise<boolean> {
     const { server } = this.#deps;
-    [this.#isRelaxed, this.#recorded, this.#seen, this.#newLog] = [false, undefined, undefined, undefined];
+    this.#isRelaxed = false;
+    this.#recorded = undefined;
+    this.#seen = undefined;
+    this.#newLog = undefined;
     const [run, { history }] = await Promise.all([server.relaxed.read(), server.describe()]);
     const verdict =
       run !== undefined && run.history === history
@@ -109,7 +112,8 @@ export class ReplicaFlushing {
 
   /** Makes all that a relaxed server has applied durable, and all that it commits from now on. */
   async harden(session: ServerSession): Promise<void> {
-    [this.#recorded, this.#seen] = [undefined, undefined];
+    this.#recorded = undefined;
+    this.#seen = undefined;
     if (!this.#isRelaxed) return;
     await session.run(FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG);
     await this.#deps.server.relaxed.clear();

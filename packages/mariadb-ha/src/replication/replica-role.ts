@@ -249,7 +249,8 @@ export class ReplicaRole {
     const now = this.#deps.clock();
     this.#reconciliations += 1;
     if (this.#reconciliations < STATUS_EVERY && now - this.#statusAt < STATUS_MAX_AGE) return false;
-    [this.#reconciliations, this.#statusAt] = [0, now];
+    this.#reconciliations = 0;
+    this.#statusAt = now;
     return true;
   }
 

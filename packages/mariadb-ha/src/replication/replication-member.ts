@@ -151,7 +151,8 @@ export class ReplicationMember implements ClusterMember {
     while (!signal.aborted) {
       this.#reconcilingSince = clock();
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
-      [this.#stuckFor, this.#reconcilingSince] = [0, undefined];
+      this.#stuckFor = 0;
+      this.#reconcilingSince = undefined;
       await this.#pace.pause(this.#rest(), signal);
     }
     await Promise.all(others);
@@ -167,7 +168,8 @@ export class ReplicationMember implements ClusterMember {
   /** Returns undefined while there is something to do. */
   #rest(): Rest | undefined {
     const { keeper, others } = this.#deps;
-    const [running, { lease }] = [this.#state.running, keeper];
+    const running = this.#state.running;
+    const { lease } = keeper;
     if (running === undefined || lease?.state !== 'active' || lease.standby === null) return undefined;
     if (lease.wanted !== null) return undefined;
     const [primary, standby] = [lease.primary, lease.standby.id].map((id) =>

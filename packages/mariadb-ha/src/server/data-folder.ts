@@ -136,7 +136,8 @@ function leftoverPrefix(folder: string): string {
  * loses its folder, fails, and can be repeated.
  */
 export async function unfinishedFolder(folder: string): Promise<string> {
-  const [parent, prefix] = [dirname(folder), leftoverPrefix(folder)];
+  const parent = dirname(folder);
+  const prefix = leftoverPrefix(folder);
   await mkdir(parent, { recursive: true, mode: 0o700 });
   for (const name of await readdir(parent))
     if (name.startsWith(prefix)) await rm(join(parent, name), { recursive: true, force: true });

@@ -26,7 +26,9 @@ const lives = fc.array(fc.option(fc.nat(2 * STABLE_AFTER), { nil: undefined }), 
 test('a server is always restarted: at once after a stable run, and otherwise with a bounded backoff', async () => {
   await fc.assert(
     fc.property(lives, (lasted) => {
-      let [now, failures, before] = [0, 0, 0];
+      let now = 0;
+      let failures = 0;
+      let before = 0;
       for (const time of lasted) {
         const readyAt = time === undefined ? undefined : now;
         now += time ?? 1;

@@ -231,7 +231,9 @@ export class ServerSupervisor {
     await process.start(command);
     this.#given = { ...desired, accounts: limitedAccounts(desired) };
     this.#counted = { until: -Infinity };
-    [this.#tables, this.#live, this.settings] = [undefined, undefined, undefined];
+    this.#tables = undefined;
+    this.#live = undefined;
+    this.settings = undefined;
     this.#watch?.reset();
     this.#watch ??= this.#startProbing();
   }
@@ -334,7 +336,8 @@ export class ServerSupervisor {
     const { place, onChange } = this.#deps;
     try {
       const next = await desired;
-      const [before, accounts] = [this.#given, limitedAccounts(next)];
+      const before = this.#given;
+      const accounts = limitedAccounts(next);
       const given = { ...(before ?? next), accounts };
       const hosts = hostsOf(place);
       const changes =

@@ -58,7 +58,8 @@ export async function applyLog(
   const [row] = await session.rows(`SELECT position FROM ${POSITION_TABLE} FOR UPDATE`);
   if (row?.['position'] !== after) throw new OperationError('the database is at another position');
   await using applier = new Applier(target, signal);
-  const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+  const splitter = new EventSplitter();
+  const tracker = new TransactionTracker();
   for await (const chunk of events)
     for (const event of splitter.push(chunk)) {
       const found = tracker.add(event);
@@ -84,11 +85,9 @@ class Applier implements AsyncDisposable {
   #isUncertain = false;
 
   constructor(target: ApplyTarget, signal: AbortSignal) {
-    [this.#target, this.#signal, this.#file] = [
-      target,
-      signal,
-      join(target.scratch, `transaction-${randomUUID()}`),
-    ];
+    this.#target = target;
+    this.#signal = signal;
+    this.#file = join(target.scratch, `transaction-${randomUUID()}`);
   }
 
   async setFormat(event: Buffer): Promise<void> {
@@ -110,7 +109,8 @@ class Applier implements AsyncDisposable {
     if (!rows.isTransactional && !this.#isUncertain) await this.#becomeUncertain();
     this.#unsent.push(...rows.events);
     this.#unsentBytes += this.#heldBytes;
-    [this.#held.length, this.#heldBytes] = [0, 0];
+    this.#held.length = 0;
+    this.#heldBytes = 0;
     if (this.#unsentBytes >= MAX_HELD_BYTES) await this.#send();
   }
 
@@ -139,7 +139,8 @@ class Applier implements AsyncDisposable {
       flag: this.#hasFile ? 'a' : 'w',
       mode: 0o600,
     });
-    [this.#hasFile, this.#heldBytes] = [true, 0];
+    this.#hasFile = true;
+    this.#heldBytes = 0;
   }
 
   /** @param settings a SET statement for the client's session */
@@ -171,7 +172,8 @@ class Applier implements AsyncDisposable {
         '--max-allowed-packet=1G',
         `--init-command=${settings}, ${LENIENT_SESSION}, ${NO_ANNOTATIONS}, max_statement_time = 0`,
       );
-      const [{ stdout }, { stdin }] = [reader.child, client.child];
+      const { stdout } = reader.child;
+      const { stdin } = client.child;
       if (stdout === null || stdin === null) throw new OperationError('the tools cannot be connected');
       client.child.stdout?.resume();
       const results = await Promise.allSettled([

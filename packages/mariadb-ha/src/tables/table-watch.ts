@@ -51,7 +51,8 @@ export class TableWatch {
   }
 
   get warnings(): readonly string[] {
-    const [topology, isPrimary] = [this.#deps.topology(), this.#deps.isPrimary()];
+    const topology = this.#deps.topology();
+    const isPrimary = this.#deps.isPrimary();
     const held = isPrimary && this.#refusal !== undefined ? [this.#refusal] : [];
     return [...held, ...tableWarnings(this.#tables, { topology, isPrimary })];
   }
@@ -80,7 +81,10 @@ export class TableWatch {
   async #refresh(): Promise<boolean> {
     try {
       const mark = await tablesFingerprint(serverPaths(this.#deps.folder).data);
-      if (mark !== this.#mark) [this.#tables, this.#mark] = [await this.#read(), mark];
+      if (mark !== this.#mark) {
+        this.#tables = await this.#read();
+        this.#mark = mark;
+      }
       return true;
     } catch {
       return false;
@@ -124,7 +128,8 @@ export class TableWatch {
  * busy, and can then be retried.
  */
 async function resendMemoryTable(session: ServerSession, database: string, name: string): Promise<void> {
-  const [schema, text] = [hexText(database), hexText(name)];
+  const schema = hexText(database);
+  const text = hexText(name);
   const isTable = `TABLE_SCHEMA = ${schema} AND TABLE_NAME = ${text}`;
   const table = `${quotedName(database)}.${quotedName(name)}`;
   const copy = `${quotedName(database)}.holdfast_rows`;

@@ -15,7 +15,12 @@ async function effortWith(count: number): Promise<number> {
   using time = new VirtualTime();
   let effort = 0;
   const counted = <Value extends object>(value: Value): Value =>
-    new Proxy(value, { get: (target, key) => ((effort += 1), Reflect.get(target, key)) });
+    new Proxy(value, {
+      get: (target, key) => {
+        effort += 1;
+        return Reflect.get(target, key);
+      },
+    });
   const files = Array.from({ length: count }, (_, n) => `shop/t${n}`).toSorted();
   const marksOf = (server: string): Record<string, string> =>
     Object.fromEntries(files.map((file) => [file, `${server} ${file}`]));
@@ -79,6 +84,7 @@ async function effortWith(count: number): Promise<number> {
 }
 
 test('ten times the tables take about ten times the effort to compare, and a switchover waits until the results are stored', async () => {
-  const [usual, large] = [await effortWith(200), await effortWith(2_000)];
+  const usual = await effortWith(200);
+  const large = await effortWith(2_000);
   assert.ok(large < 12 * usual, `${large} against ${usual}`);
 });

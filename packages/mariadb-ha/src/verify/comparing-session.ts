@@ -113,7 +113,8 @@ export class ComparingSession {
   }
 
   async #giveWay(connecting: Promise<Connected>, signal: AbortSignal): Promise<void> {
-    const [{ id }, watcher] = [await connecting, await this.#connect()];
+    const { id } = await connecting;
+    const watcher = await this.#connect();
     try {
       for (; !signal.aborted; await sleep(TIMING.yield, signal)) {
         const waiting = await processList(

@@ -79,11 +79,9 @@ export function comparisonStatus(lease: Recorded | undefined): ComparisonStatus 
   const record = lease?.comparison ?? undefined;
   if (record === undefined) return undefined;
   const { comparedAt, progress, problem, repair } = record;
-  const [unverified, repaired, skipped] = [
-    nonEmpty(record.unverified),
-    nonEmpty(record.repaired),
-    nonEmpty(record.skipped),
-  ];
+  const unverified = nonEmpty(record.unverified);
+  const repaired = nonEmpty(record.repaired);
+  const skipped = nonEmpty(record.skipped);
   return {
     state: stateOf(record),
     ...defined({ comparedAt, progress, unverified, repairing: repair?.server, repaired, skipped, problem }),

@@ -134,7 +134,8 @@ export class ComparisonWork {
     // After a repair that was given up, finding more would only start it again.
     if (own.some(({ isToRepair }) => isToRepair || record.problem !== undefined)) return () => false;
     const mayWait = own.length > 0 || (lease.wanted === null && record.attemptedAt === undefined);
-    const [theirs, files] = [survey.peer(id).marks ?? {}, survey.unverified(id)];
+    const theirs = survey.peer(id).marks ?? {};
+    const files = survey.unverified(id);
     return (file) =>
       files?.has(file) === true && (!mayWait || survey.isNewChange(survey.marks[file] ?? '', theirs[file]));
   }
@@ -188,7 +189,8 @@ export class ComparisonWork {
     const next = tables.findLastIndex((one) => isDue(one) && this.#mayTry(one.file));
     const [table] = tables.splice(Math.max(0, next));
     if (next < 0 || table === undefined) return undefined;
-    const [servers, done] = [serversFor(table), this.#urgentDone];
+    const servers = serversFor(table);
+    const done = this.#urgentDone;
     state.record = {
       ...state.record,
       progress: { reason: 'schema-change', done, total: done + 1 + tables.length, table: nameOf(table) },
@@ -351,7 +353,8 @@ export class ComparisonWork {
 
 /** Returns how many of the tables, which are ordered by their files, do not come after a file. */
 function countUpTo(tables: readonly FiledTable[], file = ''): number {
-  let [low, high] = [0, tables.length];
+  let low = 0;
+  let high = tables.length;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     if ((tables[middle]?.file ?? '') <= file) low = middle + 1;
@@ -371,13 +374,15 @@ async function compareDefinitions(
   signal: AbortSignal,
 ): Promise<Difference[]> {
   let suspects: Set<string> | undefined;
-  let [last, unchanged] = ['', 0];
+  let last = '';
+  let unchanged = 0;
   for (let reading = 0; reading < MOST_READINGS && !signal.aborted; reading += 1) {
     const mine = new Map(await own.ask({ ask: 'definitions', position: '' }));
     const theirs = new Map(await ask({ ask: 'definitions', position: await own.position() }));
     suspects = new Set(differingObjects(mine, theirs).filter((name) => suspects?.has(name) ?? true));
     const now = JSON.stringify([...suspects].map((name) => [name, mine.get(name), theirs.get(name)]));
-    [last, unchanged] = [now, now === last ? unchanged + 1 : 1];
+    unchanged = now === last ? unchanged + 1 : 1;
+    last = now;
     if (suspects.size === 0 || unchanged === READINGS)
       return [...suspects].map((table) => ({ server: id, table, kind: 'definition' }));
     await sleep(PAUSE, signal);

@@ -39,7 +39,8 @@ test('only a difference from a schema change that Holdfast has witnessed is new'
 });
 
 test('a comparison outranks an inherited mark on either side, and marks that no server has are forgotten', () => {
-  const [compared, old] = [withEqual({}, 'p', 's'), inherited({ t: 's' })];
+  const compared = withEqual({}, 'p', 's');
+  const old = inherited({ t: 's' });
   for (const both of [merged(compared, old), merged(old, compared)]) assert.ok(areAlike(both, 'p', 's'));
   assert.deepEqual(pruned(compared, [{ t: 's' }]), { s: 'p' });
 });

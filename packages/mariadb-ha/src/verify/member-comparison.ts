@@ -70,8 +70,10 @@ export class MemberComparison {
 
   async #lead(lease: DatabaseLease, topology: SeveralServers, signal: AbortSignal): Promise<void> {
     const { folder, connect, keeper, isPrimary } = this.#deps;
-    const [own, over] = [keeper(), new AbortController()];
-    const [locker, probe] = [new ComparingSession(connect), new ComparingSession(connect)];
+    const own = keeper();
+    const over = new AbortController();
+    const locker = new ComparingSession(connect);
+    const probe = new ComparingSession(connect);
     const ended = AbortSignal.any([signal, over.signal]);
     this.#comparer = new Comparer(lease, {
       ...this.#deps,

@@ -158,7 +158,8 @@ export class OwnCopy {
   async hasUncomparedValues(session: Queryable): Promise<boolean> {
     const isGalera = this.#deps.topology() === 'galera';
     if (isGalera && (await isApplyingDependentChange(session))) return true;
-    const [marks, lineage] = [await this.marks.all(), await this.lineage()];
+    const marks = await this.marks.all();
+    const lineage = await this.lineage();
     const changed = new Set(Object.keys(marks).filter((file) => lineage[marks[file] ?? ''] === undefined));
     for (const table of changed.size === 0 ? [] : await this.tables(session))
       if (changed.has(table.file) && (await mayHaveOwnValues(session, table, { isGalera }))) return true;

@@ -54,7 +54,8 @@ export class OwnRepair {
 
   #begin(lease: DatabaseLease): void {
     const { self, runId, stage, untilExit, log } = this.#deps;
-    const [order, donor] = [lease.comparison?.repair, lease.primary];
+    const order = lease.comparison?.repair;
+    const donor = lease.primary;
     if (order?.server !== self || order.life !== runId() || order.id === this.outcome?.id) return;
     if (donor === null || donor === self || lease.state !== 'active') return;
     const repair: Repair = { ...order, donor, epoch: lease.epoch, over: new AbortController() };
@@ -73,7 +74,8 @@ export class OwnRepair {
   abandon(problem: string): void {
     const repair = this.#repair;
     if (repair === undefined) return;
-    [this.#repair, this.outcome] = [undefined, { id: repair.id, problem }];
+    this.#repair = undefined;
+    this.outcome = { id: repair.id, problem };
     repair.over.abort();
     if (repair.staged !== undefined) discard(repair.staged);
     this.#deps.log(`keeps its data for now: ${problem}`, 'warn');
@@ -93,7 +95,8 @@ export class OwnRepair {
       if (!isOrdered(repair, lease) || !(await isPrimary(repair.donor)))
         throw new OperationError('the primary has changed');
       const kept = await install(repair.donor, repair.staged, lease);
-      [this.#repair, this.outcome] = [undefined, { id: repair.id, kept }];
+      this.#repair = undefined;
+      this.outcome = { id: repair.id, kept };
       repair.over.abort();
       log(`has the data of ${repair.donor} now, and keeps its former data in ${kept}`, 'warn');
     } catch (error) {

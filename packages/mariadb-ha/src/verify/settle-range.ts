@@ -68,7 +68,8 @@ export async function settleUnderTableLock({
   try {
     // `max_statement_time` also ends a wait for a lock.
     await locker.rows(`${BOUNDED} LOCK TABLES ${qualifiedName(table)} READ`);
-    const [position, limit] = [await own.position(), AbortSignal.timeout(LOCK_TIMEOUT)];
+    const position = await own.position();
+    const limit = AbortSignal.timeout(LOCK_TIMEOUT);
     if (table.engine !== 'InnoDB' || table.kind === 'sequence') {
       const both = Promise.all([checksumOf(locker, table, question.range), other({ ...question, position })]);
       return isSameChecksum(...(await abortable(both, limit)));

@@ -78,10 +78,13 @@ export class Survey {
     const now = await fingerprint();
     if (now === this.#fingerprint) return false;
     await sleep(CLOCK_TICK);
-    const [marks, lineage] = [await own.marks.all(), await own.lineage()];
+    const marks = await own.marks.all();
+    const lineage = await own.lineage();
     const hasChanged = !isDeepStrictEqual(marks, this.marks);
     if (hasChanged && this.#fingerprint !== undefined) this.changedAt = clock();
-    [this.marks, this.#fingerprint, this.#lineage] = [marks, now, merged(this.#lineage, lineage)];
+    this.marks = marks;
+    this.#fingerprint = now;
+    this.#lineage = merged(this.#lineage, lineage);
     this.#unverified.clear();
     return hasChanged;
   }

@@ -152,7 +152,8 @@ export class TableComparison {
 
   async *#compareRows(table: ComparedTable): Steps {
     const { own, clock } = this.#deps;
-    let [range, size]: [KeyRange, number] = [{}, FIRST_ROWS];
+    let range: KeyRange = {};
+    let size: number = FIRST_ROWS;
     do {
       const began = clock();
       range = await firstRange(own.session, table, { after: range.until }, size);
@@ -181,7 +182,7 @@ export class TableComparison {
       return;
     }
     const { until } = within.range;
-    for (let [{ after }, piece] = [within.range, 1]; left().length > 0; piece += 1) {
+    for (let { after } = within.range, piece = 1; left().length > 0; piece += 1) {
       yield;
       // Further pieces hold new rows. They grow until they catch up with the inserts, and the last is settled whole.
       const size = Math.ceil(within.rows / PIECES) * 2 ** Math.max(0, piece - PIECES);

@@ -95,7 +95,8 @@ export class AddressClients extends LoadLoop {
     });
     if (row !== undefined) {
       const list = String(row['items']).split(' ').slice(1).map(Number);
-      const [register, money] = [Number(row['register']), Number(row['money'])];
+      const register = Number(row['register']);
+      const money = Number(row['money']);
       this.history.looks.push({ began, ended: performance.now(), register, money, list });
       this.#servedAt.set(url, began);
     }
@@ -122,7 +123,8 @@ export class AddressClients extends LoadLoop {
 }
 
 function transfer(value: number): readonly string[] {
-  const [from, to] = [(value % ACCOUNTS) + 1, ((value * 2) % ACCOUNTS) + 1];
+  const from = (value % ACCOUNTS) + 1;
+  const to = ((value * 2) % ACCOUNTS) + 1;
   return [
     'START TRANSACTION',
     `UPDATE bank SET cents = cents - ${value % 7} WHERE id = ${from}`,

@@ -58,7 +58,9 @@ class ChangeSimulation {
   /** Even seeds begin with Galera, and every third seed has `writers: all` there. */
   constructor(time: VirtualTime, seed: number) {
     const random = randomFrom(seed);
-    [this.#time, this.#random, this.#store] = [time, random, new SimulatedLease(time, random)];
+    this.#time = time;
+    this.#random = random;
+    this.#store = new SimulatedLease(time, random);
     this.#desired = seed % 2 === 0 ? 'galera' : 'replication';
     const context: ChangingContext = {
       time,
@@ -124,7 +126,8 @@ class ChangeSimulation {
 
   /** The primary hangs as it stops its member to commit the change, and wakes up to the lease of its successor. */
   async overtakeChange(): Promise<void> {
-    const [time, store] = [this.#time, this.#store];
+    const time = this.#time;
+    const store = this.#store;
     await this.changeTopology();
     const primary = (): ChangingAgent | undefined =>
       this.#agents.find(({ address }) => address.id === store.lease.primary);
@@ -151,7 +154,8 @@ class ChangeSimulation {
     const primary = (): ChangingAgent | undefined =>
       this.#agents.find(({ process, lifecycle }) => process.isAlive && lifecycle?.member.acceptsWrites);
     await this.#until(RECOVERY_TIMEOUT, () => primary() !== undefined);
-    const [agent, { history, epoch }] = [primary(), this.#store.lease];
+    const agent = primary();
+    const { history, epoch } = this.#store.lease;
     if (agent === undefined) return;
     this.#restores += 1;
     this.#say(`${agent.address.id}: restore ${this.#restores} is committed`);
@@ -172,7 +176,8 @@ class ChangeSimulation {
     // The cluster outlives the agent that bootstraps it.
     const cluster = this.#time.as(this.#time.world, () => new SimulatedGalera(this.#time, this.#random));
     cluster.uuid = UUID.slice(0, -4) + String(this.#clusters.size).padStart(4, '0');
-    const [seqnos, { restore }] = [log.map(() => 0), this.#store.lease];
+    const seqnos = log.map(() => 0);
+    const { restore } = this.#store.lease;
     cluster.onWrite = () => {
       const write = { sequence: log.length + 1, server: 0 };
       log.push(write);
@@ -202,16 +207,16 @@ class ChangeSimulation {
 
   /** Most faults closely follow a change of the lease, because the states between two are too short to be hit by chance. */
   async #injectFault(): Promise<void> {
-    const [time, random, store] = [this.#time, this.#random, this.#store];
+    const time = this.#time;
+    const random = this.#random;
+    const store = this.#store;
     const step = (): string => `${store.lease.epoch} ${store.lease.state} ${store.lease.standby?.life}`;
     const before = step();
     if (random.next() < 0.6) await this.#until(NEXT_STEP, () => step() !== before);
     await this.#until(random.next() * random.pick(DELAYS));
     const primary = this.#agents.filter(({ address }) => address.id === store.lease.primary);
-    const [agent, duration] = [
-      random.pick([...this.#agents, ...primary, ...primary]),
-      random.pick(DURATIONS),
-    ];
+    const agent = random.pick([...this.#agents, ...primary, ...primary]);
+    const duration = random.pick(DURATIONS);
     const { process, number } = agent;
     if (random.next() < 0.4) this.#clients.proxy.fail(agent, random.pick(DURATIONS));
     const faults: Readonly<Record<string, () => unknown>> = {
@@ -256,15 +261,21 @@ class ChangeSimulation {
 
   /** Waits until the change is complete, and all members have a write that was acknowledged after that. */
   async #recover(): Promise<void> {
-    const [store, clients] = [this.#store, this.#clients];
-    let [epoch, acknowledged, latest]: [number, number, Transaction | undefined] = [-1, 0, undefined];
+    const store = this.#store;
+    const clients = this.#clients;
+    let epoch: number = -1;
+    let acknowledged: number = 0;
+    let latest: Transaction | undefined = undefined;
     const isRecovered = (): boolean => {
       const isDone =
         store.lease.topology === this.#desired &&
         this.#agents.every(({ restored }) => restored === undefined);
       if (!isDone || !this.#isHealthy || !clients.proxy.isServing) return false;
-      if (epoch !== store.lease.epoch)
-        [epoch, acknowledged, latest] = [store.lease.epoch, clients.acknowledged, undefined];
+      if (epoch !== store.lease.epoch) {
+        epoch = store.lease.epoch;
+        acknowledged = clients.acknowledged;
+        latest = undefined;
+      }
       const write = (latest ??= clients.acknowledged > acknowledged ? clients.latest : undefined);
       return write !== undefined && this.#agents.every(({ data }) => has(data.log, write));
     };

@@ -72,7 +72,9 @@ export class ChangingAgent extends SimulatedAgent {
       () => lifecycle.member,
       () => lifecycle.keeper,
     );
-    const [context, shared, { desired }] = [this.#context, this.dependencies(proxies, news), this];
+    const context = this.#context;
+    const shared = this.dependencies(proxies, news);
+    const { desired } = this;
     const replication = this.replicationServer();
     const onFiles = <Result>(act: () => Result): Promise<Result> => take(context, FILE_STEP).then(act);
     this.#stop = new AbortController();
@@ -120,7 +122,8 @@ export class ChangingAgent extends SimulatedAgent {
   }
 
   swapInRestore(): void {
-    [this.data, this.restored] = [this.restored ?? this.data, undefined];
+    this.data = this.restored ?? this.data;
+    this.restored = undefined;
     this.#context.onRestored(this.data.log.at(-1));
   }
 
@@ -184,7 +187,8 @@ export class ChangingAgent extends SimulatedAgent {
 
   /** A start without a position creates a new cluster from whatever the volume holds. */
   #startNode({ begins, position }: GaleraStart): Promise<void> {
-    const [context, { data }] = [this.#context, this];
+    const context = this.#context;
+    const { data } = this;
     const { cluster, logAt } = context.clusters.get(position?.uuid ?? '') ?? context.newCluster(data.log);
     Object.assign(data, { isThere: true, history: GALERA, relay: [] });
     this.node = new GaleraNode(cluster, {

@@ -24,9 +24,11 @@ const STATEMENT = 200;
 export async function simulateGalera(seed: number, cuts: number, writeDelay = 0): Promise<Outcome> {
   using time = new VirtualTime();
   const random = randomFrom(seed);
-  const [store, cluster] = [new SimulatedLease(time, random), new SimulatedGalera(time, random)];
+  const store = new SimulatedLease(time, random);
+  const cluster = new SimulatedGalera(time, random);
   store.writeDelay = writeDelay;
-  const [agents, said]: [GaleraAgent[], string[]] = [[], []];
+  const agents: GaleraAgent[] = [];
+  const said: string[] = [];
   const say = (line: string): void => void said.push(`${Math.round(time.now)} ${line}`);
   const about = { time, random, store, cluster, agents, say, isMultiPrimary: seed % 3 === 0 };
   agents.push(...[1, 2, 3].map((number) => new GaleraAgent(number, about)));
@@ -68,7 +70,8 @@ async function cutWithOlderVolume(about: GaleraSurroundings): Promise<string | u
   const recorded = time.now + 3 * store.writeDelay;
   await time.until(() => time.now >= recorded);
   const index = agents.findIndex(({ address }) => address.id === store.lease.primary);
-  const [writer, snapshot] = [agents[index], snapshots[index]];
+  const writer = agents[index];
+  const snapshot = snapshots[index];
   if (writer === undefined || snapshot === undefined) return 'there is no writer';
   const { volume } = writer;
   writer.kill();

@@ -51,7 +51,8 @@ export async function cutPower(parts: PowerCutParts, members: readonly Victim[])
     if (part === 'server') victim.server?.kill();
     else victim.kill();
     if (part === 'host') victim.crashHost?.();
-    const [before, followsLease] = [roles(), random.next() < 0.5];
+    const before = roles();
+    const followsLease = random.next() < 0.5;
     if (followsLease) await pause(NEXT_STEP, () => roles() !== before);
     await pause(random.next() * (followsLease ? LATE : random.pick(left.size > 0 ? PAUSES : CALM)));
   }

@@ -93,7 +93,8 @@ export class SimulatedAgent {
   }
 
   protected newNews(member: () => ClusterMember, keeper: () => LeaseKeeper): SimulatedNews {
-    const [{ time }, { process, address }] = [this.#about, this];
+    const { time } = this.#about;
+    const { process, address } = this;
     this.news = new SimulatedNews({
       time,
       process,
@@ -224,7 +225,8 @@ export class SimulatedAgent {
   }
 
   protected replicationServer(): MemberServer {
-    const [{ time, random }, { process }] = [this.#about, this];
+    const { time, random } = this.#about;
+    const { process } = this;
     const own = (): SimulatedMariadb | undefined => (process.isAlive ? this.server : undefined);
     const dataNow = (): SimulatedData => this.data;
     const over = (): Promise<void> =>

@@ -46,8 +46,11 @@ export class SimulatedClients {
 
   constructor(context: ClientsContext) {
     const { time, random, agents, isQuiet } = context;
-    const [up, pause] = [new Set<SimulatedAgent>(), isQuiet ? QUIET_PAUSE : 0];
-    [this.#time, this.#random, this.proxy] = [time, random, new SimulatedSqlProxy(context)];
+    const up = new Set<SimulatedAgent>();
+    const pause = isQuiet ? QUIET_PAUSE : 0;
+    this.#time = time;
+    this.#random = random;
+    this.proxy = new SimulatedSqlProxy(context);
     this.wrong = this.proxy.wrong;
     for (const agent of agents) this.#watch('HAProxy', agent, up);
     this.#repeat(up, this.#write, pause);

@@ -85,16 +85,21 @@ export class SimulatedData {
     const { synced, log } = this;
     if (synced === undefined) return this;
     const end = (least: number): number => Math.max(least, log.length - random.pick([0, 1, 5, 50]));
-    const [redo, logged] = [end(synced.redo), end(synced.log)];
+    const redo = end(synced.redo);
+    const logged = end(synced.log);
     if (redo !== logged) this.stored ??= log.slice(0, redo);
     this.hasGap ||= redo > synced.redo + 1 && random.next() < 0.1;
-    [this.log, this.committed, this.synced] = [log.slice(0, logged), logged, undefined];
+    this.log = log.slice(0, logged);
+    this.committed = logged;
+    this.synced = undefined;
     return this;
   }
 
   resetLog(): void {
     this.log = [...(this.stored ?? this.log)];
-    [this.begins, this.committed, this.stored] = [this.log.length, this.log.length, undefined];
+    this.begins = this.log.length;
+    this.committed = this.log.length;
+    this.stored = undefined;
   }
 
   /** The last GTID of each writer. */

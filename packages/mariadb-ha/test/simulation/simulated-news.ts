@@ -44,7 +44,9 @@ export class SimulatedNews {
       failoverTimeout: DEFAULT_TIMEOUT,
       clock: () => time.now,
     });
-    [this.#context, this.process, this.feed] = [context, context.process, this.#news.feed];
+    this.#context = context;
+    this.process = context.process;
+    this.feed = this.#news.feed;
   }
 
   start(): void {
@@ -103,7 +105,8 @@ export class NewsCall {
     signal: AbortSignal,
   ) {
     const { time, proxy } = path;
-    [this.#agent, this.#time] = [agent, time];
+    this.#agent = agent;
+    this.#time = time;
     this.#toProxy = wire(path, 'news', (act) => time.after(0, act, proxy));
     this.#toAgent = wire(path, 'reports', (act) => {
       if (agent?.process.isAlive === true && !this.#over.signal.aborted) time.after(0, act, agent.process);
@@ -158,7 +161,8 @@ function wire(
   direction: 'reports' | 'news',
   handOver: (act: () => void) => void,
 ): (act: () => void) => void {
-  const [onWay, arrived]: [(() => void)[], (() => void)[]] = [[], []];
+  const onWay: (() => void)[] = [];
+  const arrived: (() => void)[] = [];
   const arrive = (): void => {
     if (isCut(direction)) return void time.after(RETRANSMIT, arrive, time.world);
     for (const act of onWay.splice(0)) {

@@ -244,14 +244,18 @@ export class SimulatedSqlProxy {
 
   #leave(session: Session): void {
     if (session.link !== undefined) session.link.route.sessions -= 1;
-    [session.link, session.hasOpenWork, session.stalled] = [undefined, false, 0];
+    session.link = undefined;
+    session.hasOpenWork = false;
+    session.stalled = 0;
     this.#report();
   }
 
   #send(session: Session, { route, server }: NonNullable<Session['link']>): void {
     const { time, random } = this.#context;
     if (session.role !== 'reads' && !isOneOfSeveral(route, session.role)) this.#checkPrimary(route, server);
-    [session.state, session.sentAt, session.stalled] = ['busy', time.now, 0];
+    session.state = 'busy';
+    session.sentAt = time.now;
+    session.stalled = 0;
     const end = (): void => {
       if (session.end !== end) return;
       delete session.end;

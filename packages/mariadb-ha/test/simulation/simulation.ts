@@ -181,7 +181,9 @@ class Simulation {
 
   /** The failover may take the timeout, its two writes and a second. The lease reports the slow store for as long as it is. */
   async loseNodeWithSlowLease(): Promise<void> {
-    const [time, store, clients] = [this.#time, this.#lease, this.#clients];
+    const time = this.#time;
+    const store = this.#lease;
+    const clients = this.#clients;
     await this.#pass(30_000);
     if (store.lease.timeouts?.write !== SLOW_WRITE) clients.wrong.push('the slow store is not reported');
     if (store.lease.epoch > 1) clients.wrong.push('the slow store has caused a failover');
@@ -218,7 +220,9 @@ class Simulation {
   }
 
   async cutPower(count: number): Promise<void> {
-    const [time, random, store] = [this.#time, this.#random, this.#lease];
+    const time = this.#time;
+    const random = this.#random;
+    const store = this.#lease;
     const say = (line: string): void => void this.#said.push(`${Math.round(time.now)} ${line}`);
     for (let left = count; left > 0 && !this.#isBroken; left -= 1) {
       await cutPower({ time, random, store, say }, this.#agents);
@@ -230,7 +234,8 @@ class Simulation {
 
   /** The standby decides to take over, and is replaced while it applies its relay log. Then the primary dies. */
   async outdateClaim(): Promise<void> {
-    const [{ primary, standby, third }, store] = [this.#roles(), this.#lease];
+    const { primary, standby, third } = this.#roles();
+    const store = this.#lease;
     const server = standby.server ?? assert.fail('the standby has no server');
     server.isBusy = true;
     await this.#pass(500);
@@ -252,7 +257,8 @@ class Simulation {
 
   /** The primary cannot release the lease, so the standby takes it. The former primary then becomes the standby. */
   async overtakeSwitchover(): Promise<void> {
-    const [{ primary, standby, third }, store] = [this.#roles(), this.#lease];
+    const { primary, standby, third } = this.#roles();
+    const store = this.#lease;
     this.#cut.add(pairOf(standby.number, third.number));
     store.change({ wanted: standby.address.id });
     await this.#reach(() => primary.server?.isReadOnly === true);
@@ -266,7 +272,9 @@ class Simulation {
 
   /** The primary is cut off and replaced. Its last grant reaches the SQL proxy only then, and before any other news. */
   async failOverUnheard(): Promise<void> {
-    const [{ primary, standby, third }, store, { proxy }] = [this.#roles(), this.#lease, this.#clients];
+    const { primary, standby, third } = this.#roles();
+    const store = this.#lease;
+    const { proxy } = this.#clients;
     for (const agent of this.#agents) proxy.unheard.add(agent);
     await this.#pass(400);
     for (const other of [standby, third]) this.#cut.add(pairOf(primary.number, other.number));
@@ -282,7 +290,9 @@ class Simulation {
 
   /** The primary finds the SQL proxy's connection closed, while the proxy still has its grant and hears nothing. */
   async switchOverUnheard(): Promise<void> {
-    const [{ primary, standby }, store, { proxy }] = [this.#roles(), this.#lease, this.#clients];
+    const { primary, standby } = this.#roles();
+    const store = this.#lease;
+    const { proxy } = this.#clients;
     await this.#pass(2_000 + 350 * this.#random.next());
     for (const agent of this.#agents) proxy.unheard.add(agent);
     proxy.dropCalls(primary);
@@ -294,7 +304,9 @@ class Simulation {
 
   /** None of these may cost a client of the SQL proxy its connection or a statement. */
   async passHarmlessEvents(): Promise<void> {
-    const [time, store, { proxy, wrong }] = [this.#time, this.#lease, this.#clients];
+    const time = this.#time;
+    const store = this.#lease;
+    const { proxy, wrong } = this.#clients;
     const { primary, standby, third } = this.#roles();
     await this.#pass(2_000);
     proxy.errors.length = 0;
@@ -328,7 +340,9 @@ class Simulation {
 
   /** The replicas go away for a change to a single server. Then the primary may crash, and the change is taken back. */
   async abandonChangeToSingle(): Promise<void> {
-    const [{ primary, standby, third }, store, clients] = [this.#roles(), this.#lease, this.#clients];
+    const { primary, standby, third } = this.#roles();
+    const store = this.#lease;
+    const clients = this.#clients;
     store.change({ becomesSingle: true });
     await this.#pass(200 * this.#random.next());
     for (const other of [standby, third]) {

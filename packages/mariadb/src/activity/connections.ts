@@ -79,7 +79,8 @@ type Shaped = Process & { readonly shape: string };
 /** Returns the connections that run a statement, have an open transaction, or hold a lock, and the transactions without one. */
 export function connectionsOf({ processes: listed, locks, rowLocks }: ServerSnapshot): ServerConnection[] {
   const processes = listed.map(withoutPause).map((one) => ({ ...one, shape: shapeInAnyMode(one.sql) }));
-  const [rowWait, metadataWait] = [rowWaits(processes, rowLocks), metadataWaits(processes, locks)];
+  const rowWait = rowWaits(processes, rowLocks);
+  const metadataWait = metadataWaits(processes, locks);
   const withLock = new Set(locks.map(({ holder }) => holder));
   const all = processes.map((process): ServerConnection => {
     const { id, host, time, transaction, shape, state, command, detached } = process;
@@ -174,10 +175,8 @@ function waitFor(lock: string, held: readonly MetadataLock[]): Wait {
 
 function tableWaits(processes: readonly Shaped[], locks: readonly MetadataLock[]): (waiter: Shaped) => Wait {
   const onTables = locks.filter(({ type, name }) => name !== '' && type !== 'User lock');
-  const [byName, byHolder] = [
-    Map.groupBy(onTables, ({ name }) => name),
-    Map.groupBy(onTables, ({ holder }) => holder),
-  ];
+  const byName = Map.groupBy(onTables, ({ name }) => name);
+  const byHolder = Map.groupBy(onTables, ({ holder }) => holder);
   const wantedBy = ({ id, sql }: Process): Set<string> => {
     const own = byHolder.get(id)?.filter(({ mode }) => UPGRADABLE.test(mode)) ?? [];
     return new Set([...own.map(({ name }) => name), ...namesIn(sql).filter((name) => byName.has(name))]);

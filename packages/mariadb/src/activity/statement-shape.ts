@@ -79,7 +79,8 @@ function shapeBefore(
 /** @param hasUnclearEnd returns whether the server may have read on beyond this value */
 function shapeOf(sql: string, pattern: RegExp, hasUnclearEnd: (value: string) => boolean): string {
   const text = sql.slice(0, READ_LENGTH);
-  let [masked, at] = ['', 0];
+  let masked = '';
+  let at = 0;
   for (const { 0: token, 1: name, 2: comment, 3: bracket, index } of text.matchAll(pattern)) {
     masked += text.slice(at, index);
     at = index + token.length;

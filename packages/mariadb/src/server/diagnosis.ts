@@ -50,7 +50,8 @@ const consequences =
 /** Explains an unexpected exit, and quotes the most relevant line of the log. */
 export function diagnose({ code, signal, log, wasKilled }: ServerExit): string {
   const how = signal === null ? `MariaDB exited with code ${code ?? 0}` : `MariaDB was killed by ${signal}`;
-  const [cause, errors] = [knownCause(log), errorsOf(log)];
+  const cause = knownCause(log);
+  const errors = errorsOf(log);
   if (cause !== undefined) return `${how}: ${cause}`;
   if (errors[0] !== undefined) return `${how} (error log: ${quoted(errors[0])})`;
   if (signal !== 'SIGKILL') return how;

@@ -68,7 +68,8 @@ export async function selectSeries(
   }: { readonly used?: ServerVersion | undefined; readonly upgradeTo?: string | undefined } = {},
 ): Promise<void> {
   if (!existsSync(SERIES_FOLDER)) return;
-  const [programs, link] = [programsFor(used, upgradeTo), join(folder, LINK)];
+  const programs = programsFor(used, upgradeTo);
+  const link = join(folder, LINK);
   if (programs === undefined) return rm(link, { force: true });
   await rm(`${link}.new`, { force: true });
   await symlink(programs, `${link}.new`);

@@ -48,7 +48,8 @@ export async function withTemporaryServer<Result>(
 ): Promise<Result> {
   // The server's own folder may be too deep for the path of a socket.
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-'));
-  const [optionFile, socketPath] = [join(folder, 'server.cnf'), join(folder, 'socket')];
+  const optionFile = join(folder, 'server.cnf');
+  const socketPath = join(folder, 'socket');
   await writeFile(optionFile, `[mariadbd]\n${options}`);
   const own = [`--socket=${socketPath}`, `--pid-file=${join(folder, 'pid')}`, '--skip-grant-tables'];
   const command = [...DIES_WITH_PARENT, ...offlineServer(data, environment, optionFile), ...own, ...args];

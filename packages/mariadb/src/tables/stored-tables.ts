@@ -19,7 +19,8 @@ export async function storedTables(
 ): Promise<TableFacts[]> {
   const scratch = await mkdtemp(join(environment.scratch, 'holdfast-tables-'));
   try {
-    const [copy, result] = [join(scratch, 'data'), join(scratch, 'tables')];
+    const copy = join(scratch, 'data');
+    const result = join(scratch, 'tables');
     await copyDefinitions(data, copy);
     const command = [
       ...offlineServer(copy, { ...environment, scratch }),
@@ -51,7 +52,8 @@ async function copyDefinitions(data: string, copy: string): Promise<void> {
   await mkdir(copy);
   for (const entry of await readdir(data, { withFileTypes: true })) {
     if (!entry.isDirectory() || SYSTEM_FOLDERS.has(entry.name)) continue;
-    const [from, to] = [join(data, entry.name), join(copy, entry.name)];
+    const from = join(data, entry.name);
+    const to = join(copy, entry.name);
     await mkdir(to);
     const files = (await readdir(from)).filter((file) => /^[^#].*\.(?:frm|par)$/.test(file));
     for (const file of files) await copyFile(join(from, file), join(to, file));

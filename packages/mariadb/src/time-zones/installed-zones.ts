@@ -10,7 +10,9 @@ const COPIES = /^(?:posix|right)(?:\/|$)/;
 
 const HEADER = 44;
 /** The range of a TIMESTAMP, in seconds since 1970. All earlier times count as having one offset. */
-const [LONG_BEFORE, FIRST, LAST] = [-(2 ** 31), 0, 2 ** 31 - 1];
+const LONG_BEFORE = -(2 ** 31);
+const FIRST = 0;
+const LAST = 2 ** 31 - 1;
 const YEAR = 366 * 86_400;
 
 /** Returns an empty list if the system has no time zone files. */
@@ -47,7 +49,8 @@ function readZoneFile(content: Buffer): OffsetChange[] | undefined {
   if (content.toString('latin1', 0, 4) !== 'TZif' || content[4] === 0) return undefined;
   // The first block has 32-bit times for old readers, and is skipped.
   const start = HEADER + sizeOf(content, 0, 4);
-  const [times, types] = [content.readUInt32BE(start + 32), content.readUInt32BE(start + 36)];
+  const times = content.readUInt32BE(start + 32);
+  const types = content.readUInt32BE(start + 36);
   const timesAt = start + HEADER;
   const typesAt = timesAt + 9 * times;
   const offsetOf = (type: number): number => content.readInt32BE(typesAt + 6 * type);

@@ -8,7 +8,8 @@ export interface OffsetChange {
 }
 
 /** The range of a TIMESTAMP, in seconds since 1970. */
-const [first, last] = [0, 2 ** 31 - 1];
+const first = 0;
+const last = 2 ** 31 - 1;
 /** No time zone has had two changes that cancel each other out within this many seconds. */
 const stepSeconds = 10 * 86_400;
 
@@ -34,7 +35,8 @@ export function offsetChanges(timeZone: string): OffsetChange[] {
 /** Finds, by binary search, the first second that has the offset of `to`. */
 function changeBetween(from: number, to: number, offsetAt: (seconds: number) => number): number {
   const after = offsetAt(to);
-  let [low, high] = [from, to];
+  let low = from;
+  let high = to;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (offsetAt(middle) === after) high = middle;

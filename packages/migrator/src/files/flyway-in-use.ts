@@ -14,7 +14,8 @@ export async function setForDatabase(journaled: JournaledDatabase, set: Migratio
   if (set.files.every(({ literalPlaceholder }) => literalPlaceholder === undefined)) return set;
   const { connection, database, journal } = journaled;
   if (!(await findForeignTables(connection, database)).includes(FLYWAY_HISTORY)) return set;
-  const [rows, counted] = [await journal.rows(), await journal.counted()];
+  const rows = await journal.rows();
+  const counted = await journal.counted();
   // After a baseline of `none`, the history belongs to another application.
   if (counted.size === 0 && (await readForeignObjects(connection, database)).has(`table ${FLYWAY_HISTORY}`))
     return set;

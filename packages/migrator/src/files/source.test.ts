@@ -229,7 +229,8 @@ test("a placeholder gets its value, which changes only a repeatable file's ident
       source('R__b.sql', sql),
       source('flyway.conf', `flyway.placeholders.site=${value}`),
     ]);
-  const [one, two] = [read('x'), read('y')];
+  const one = read('x');
+  const two = read('y');
   assert.deepEqual(
     one.files.map(({ statements }) => statements[0]?.sql),
     ["SELECT 'x'", "SELECT 'x'"],

@@ -114,7 +114,8 @@ class Import {
   #dropped: readonly string[] = [];
 
   constructor(options: ImportOptions) {
-    [this.#options, this.#file] = [options, options.name];
+    this.#options = options;
+    this.#file = options.name;
   }
 
   async run(): Promise<ImportReport> {

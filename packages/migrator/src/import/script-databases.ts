@@ -24,7 +24,9 @@ export class ScriptDatabases {
       throw new DumpProblem(
         `the files create tables in ${text(names)}, and the application has one database, ${toText(own)}. Give the one that it uses that name in the files`,
       );
-    [this.current, this.#own, this.#selected] = [own, own, names.includes(own) ? own : (names[0] ?? own)];
+    this.current = own;
+    this.#own = own;
+    this.#selected = names.includes(own) ? own : (names[0] ?? own);
     const others = names.filter((name) => name !== this.#selected);
     if (others.length > 0)
       note(

@@ -74,7 +74,8 @@ class Splitter {
   *#statements(isLast: boolean): Generator<DumpStatement, void> {
     for (;;) {
       this.#consume(this.#text.search(NOT_SPACE));
-      const [line, escapes] = [this.#line, this.#escapes];
+      const line = this.#line;
+      const escapes = this.#escapes;
       const [between, , delimiter] = this.#match(COMMENT) ?? this.#match(DELIMITER) ?? [];
       if (between === undefined) {
         const sql = this.#takeStatement();
@@ -104,7 +105,8 @@ class Splitter {
   }
 
   #statementEnd(): number | undefined {
-    const [text, delimiter] = [this.#text, this.#delimiter];
+    const text = this.#text;
+    const delimiter = this.#delimiter;
     for (let at = 0; at < text.length; at = tokenAt(text, at, this.#escapes).end) {
       if (delimiter === ';') at = plainEnd(text, at);
       if (text.startsWith(delimiter, at)) return at;

@@ -65,7 +65,8 @@ export function replacing({ start, end }: Word, text = ''): Edit {
 
 /** The edits must not overlap. */
 export function edited(sql: string, edits: readonly Edit[]): string {
-  let [result, position] = ['', 0];
+  let result = '';
+  let position = 0;
   for (const { start, end, text } of edits.toSorted((a, b) => a.start - b.start)) {
     result += sql.slice(position, start) + text;
     position = end;

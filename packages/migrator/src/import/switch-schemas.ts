@@ -66,7 +66,8 @@ async function prepare(
   events: readonly StoredObject[],
 ): Promise<SwitchPlan> {
   const { database, staging } = schemas;
-  const [tables, live] = [await tableNames(session, staging), await tableNames(session, database)];
+  const tables = await tableNames(session, staging);
+  const live = await tableNames(session, database);
   const hasLedger = tables.some((name) => ledgerTables.includes(name));
   const kept = [...LEASE_TABLES, ...(hasLedger ? [] : ledgerTables)];
   const staged = await readObjects(session, staging);

@@ -84,10 +84,8 @@ test('DML that may reach another database needs a commit before it', () => {
   assert.ok(commits.suffices('INSERT INTO app.t SELECT * FROM old.t'));
   for (const sql of ['INSERT INTO log.t VALUES (1)', 'UPDATE t SET a = other.next_number()'])
     assert.ok(!commits.suffices(sql), sql);
-  const [object, text] = [
-    'trigger t_log',
-    'ACTION_STATEMENT: insert into log.t values (1)\nACTION_TIMING: AFTER',
-  ];
+  const object = 'trigger t_log';
+  const text = 'ACTION_STATEMENT: insert into log.t values (1)\nACTION_TIMING: AFTER';
   assert.ok(!new OwnCommits({ ...plain, objects: new Map([[object, text]]) }).suffices(insert));
   assert.ok(!sufficesAfter('CREATE TRIGGER t_log', made(object, text)));
 });

@@ -54,7 +54,8 @@ interface ChangedLines {
 function changedLines(changed: SchemaChange): ChangedLines[] {
   return changed.flatMap(({ object, found, expected }) => {
     if (!object.startsWith('table ') || found === undefined || expected === undefined) return [];
-    const [old, present] = [linesOf(found), linesOf(expected)];
+    const old = linesOf(found);
+    const present = linesOf(expected);
     return [
       {
         come: present.filter((line) => !old.includes(line)),

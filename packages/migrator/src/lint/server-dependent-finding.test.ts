@@ -23,11 +23,9 @@ test('the finding is a warning that names the cause, the cost and the cheaper wa
 
 test('a column that dynamic SQL adds is found in the schema', () => {
   const table = (...columns: string[]): string => `CREATE TABLE \`orders\` (\n  ${columns.join(',\n  ')}\n)`;
-  const [id, plain, random] = [
-    '`id` uuid DEFAULT uuid()',
-    '`a` int DEFAULT NULL',
-    '`b` double DEFAULT rand()',
-  ];
+  const id = '`id` uuid DEFAULT uuid()';
+  const plain = '`a` int DEFAULT NULL';
+  const random = '`b` double DEFAULT rand()';
   const messageAfter = (sql: string, ...columns: string[]): string | undefined => {
     const changed = [{ object: 'table orders', found: table(id), expected: table(id, ...columns) }];
     return serverDependentFinding(sql, { ...unknown, changed })[0]?.message;

@@ -95,7 +95,8 @@ function schemaText(text: string, words: SchemaWords): string | undefined {
 /** Keeps a leading and a trailing LIKE wildcard. */
 function plainText(text: string): string {
   if (text === '') return '';
-  const [first, last] = [text.startsWith('%') ? '%' : '', text.length > 1 && text.endsWith('%') ? '%' : ''];
+  const first = text.startsWith('%') ? '%' : '';
+  const last = text.length > 1 && text.endsWith('%') ? '%' : '';
   const rest = text.length - first.length - last.length;
   return rest === 0 ? `${first}${last}` : `${first}${'x'.repeat(lengthClass(rest))}${last}`;
 }

@@ -30,7 +30,8 @@ function edited(old: readonly string[], now: readonly string[]): string[] {
   const common = commonLengths(old, now);
   const cell = (i: number, j: number): number => common[i]?.[j] ?? 0;
   const lines: string[] = [];
-  let [i, j] = [0, 0];
+  let i = 0;
+  let j = 0;
   while (i < old.length && j < now.length) {
     if (old[i] === now[j]) {
       lines.push(`  ${old[i++] ?? ''}`);

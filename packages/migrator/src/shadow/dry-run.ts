@@ -160,7 +160,8 @@ async function beginReading(
 
 async function judge(reader: SchemaReader, sql: string, executed: Executed): Promise<DryRunStep> {
   const { commands, error, isInstant } = executed;
-  const [before, names] = [reader.fingerprint, commands.map(([name]) => name)];
+  const before = reader.fingerprint;
+  const names = commands.map(([name]) => name);
   const changes = changesNoSchema(executed) ? [] : await reader.after(sql, names);
   // It is unknown what a routine or a schema change would have done if it had not failed.
   const isOpen = error !== undefined && !names.every((name) => dataCommands.has(name));

@@ -20,7 +20,8 @@ export async function wouldFireTriggers(connection: Connection, table: string): 
 
 /** Deletes and reinserts all rows in one transaction. The other servers skip the deletion of a row that they lack. */
 export async function rewriteRows(connection: Connection, name: string): Promise<void> {
-  const [table, columns] = [quotedName(name), await storedColumns(connection, name)];
+  const table = quotedName(name);
+  const columns = await storedColumns(connection, name);
   try {
     for (const sql of [
       `${verbatim} CREATE OR REPLACE TEMPORARY TABLE holdfast_rows ENGINE = InnoDB SELECT ${columns} FROM ${table} LIMIT 0`,
@@ -51,7 +52,8 @@ export async function hasReferences(connection: Connection, table: string): Prom
 
 /** Swaps the table for a copy. It needs no key that the servers agree on, but nobody may write to the table meanwhile. */
 export async function replaceByCopy(connection: Connection, name: string): Promise<void> {
-  const [table, columns] = [quotedName(name), await storedColumns(connection, name)];
+  const table = quotedName(name);
+  const columns = await storedColumns(connection, name);
   for (const sql of [
     `${verbatim} CREATE OR REPLACE TABLE ${copyTable} LIKE ${table}`,
     `${verbatim} INSERT INTO ${copyTable} (${columns}) SELECT ${columns} FROM ${table}`,

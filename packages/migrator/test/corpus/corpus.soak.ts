@@ -114,7 +114,8 @@ async function noticed(
   const present = await observeAll(work, queries);
   const found: Record<string, string> = {};
   for (const [query, definition] of Object.entries(queries)) {
-    const [one, other] = [old.get(query), present.get(query)];
+    const one = old.get(query);
+    const other = present.get(query);
     assert.ok(one && other);
     assert.equal(one.error, undefined, query);
     const how = difference(definition, one, other);

@@ -65,7 +65,8 @@ function editedTable(
   const before = new Set<number>();
   const { slots: owners, seconds, ownerSince, secondSince } = active;
   for (const slot of slots) {
-    const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
+    const owner = owners[slot] ?? NOBODY;
+    const second = seconds[slot] ?? NOBODY;
     const since = (place: number): number => {
       if (place === NOBODY) return 0;
       if (place === owner) return ownerSince[slot] ?? 0;

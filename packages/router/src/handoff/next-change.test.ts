@@ -368,7 +368,9 @@ test('a settled table is planned again only when a relevant input has changed', 
       return settled.slots;
     },
   };
-  const [a, b, c] = [participant('a'), participant('b'), participant('c')];
+  const a = participant('a');
+  const b = participant('b');
+  const c = participant('c');
   const changed = [
     situation(table, members('a', 'b')),
     situation(table, members('a', 'b', 'c', 'd')),

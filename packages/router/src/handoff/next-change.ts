@@ -150,14 +150,16 @@ function moveReplicas(view: HandoffView, whose: From): HandoffChange | undefined
   const moves = new Map<number, number[]>();
   const dropped: number[] = [];
   for (const slot of slotsToReplicate(view, best, whose)) {
-    const [owner = NOBODY, to = NOBODY] = [owners[slot], best[slot]];
+    const owner = owners[slot] ?? NOBODY;
+    const to = best[slot] ?? NOBODY;
     if (to === NOBODY) dropped.push(slot);
     else gather(moves, owner * (NOBODY + 1) + to, slot);
   }
   const [first] = moves;
   if (first !== undefined) {
     const [pair, slots] = first;
-    const [from, to] = [Math.floor(pair / (NOBODY + 1)), pair % (NOBODY + 1)];
+    const from = Math.floor(pair / (NOBODY + 1));
+    const to = pair % (NOBODY + 1);
     return requestOf(view, { from, to, as: 'second', slots, reason: 'copies are spread' });
   }
   if (dropped.length === 0) return undefined;
@@ -198,7 +200,8 @@ function requestOf(
   { draft, participants, situation }: HandoffView,
   move: Pick<HandoffStep, 'as' | 'slots' | 'reason'> & { readonly from: number; readonly to: number },
 ): HandoffStep | undefined {
-  const [from, to] = [draft.members[move.from], draft.members[move.to]];
+  const from = draft.members[move.from];
+  const to = draft.members[move.to];
   const { service, active, stepSizes } = situation;
   if (from === undefined || to === undefined || active === undefined) return undefined;
   assert(move.from !== move.to, 'a handoff is between two members');

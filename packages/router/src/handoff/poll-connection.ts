@@ -66,7 +66,8 @@ export class PollConnection {
       this.#close();
     } else if (body !== undefined) {
       this.#response?.resolve(Buffer.from(body, 'latin1').toString());
-      [this.#response, this.#received] = [undefined, ''];
+      this.#response = undefined;
+      this.#received = '';
     }
     return true;
   }
@@ -75,7 +76,9 @@ export class PollConnection {
     clearTimeout(this.#open?.timer);
     this.#open?.socket.destroy();
     this.#response?.resolve(undefined);
-    [this.#open, this.#response, this.#received] = [undefined, undefined, ''];
+    this.#open = undefined;
+    this.#response = undefined;
+    this.#received = '';
   }
 }
 
@@ -83,7 +86,8 @@ export class PollConnection {
 function plainBody(text: string): string | typeof NOT_PLAIN | undefined {
   const headEnd = text.indexOf('\r\n\r\n');
   if (headEnd === -1) return undefined;
-  const [head, rest] = [text.slice(0, headEnd), text.slice(headEnd + 4)];
+  const head = text.slice(0, headEnd);
+  const rest = text.slice(headEnd + 4);
   if (!head.startsWith('HTTP/1.1 200 ')) return NOT_PLAIN;
   if (/^transfer-encoding: *chunked$/im.test(head)) return onlyChunk(rest);
   const length = Number(/^content-length: *(\d+)$/im.exec(head)?.[1]);

@@ -119,7 +119,8 @@ function judged(
     });
   // HAProxy counts from zero after a reload, and the counters of an instance that has joined cover another time.
   if (window.some(({ isNew, successes }) => isNew || successes < 0)) return begun(group, suspects, now);
-  const [all, age] = [sum(window), now - before.since];
+  const all = sum(window);
+  const age = now - before.since;
   const isFull = all.requests >= WINDOW.requests * window.length;
   if (age < (isFull ? WINDOW.least : WINDOW.most)) return { ...before, suspects };
   if (all.requests >= LEAST_REQUESTS && failing(all) >= ALL_FAILING)

@@ -87,7 +87,8 @@ export class RouterChanges {
       await files.writeMap(service, tableOf(service));
       if (freedOf !== undefined) await files.writeFreed(service, freedOf(backend));
     }
-    const [binary, self] = [program(), spec.fleet?.self.name];
+    const binary = program();
+    const self = spec.fleet?.self.name;
     await files.writeConfig(spec, (file) => checkConfig(file, binary, undefined, self));
   }
 

@@ -22,11 +22,9 @@ const FILLED = JSON.parse(
 
 /** Table 1 of the paper: before and after B1 is removed. */
 test('the example from the paper is reproduced', () => {
-  const [b0, b1, b2] = [
-    { offset: 3, skip: 4, weight: 1 },
-    { offset: 0, skip: 2, weight: 1 },
-    { offset: 3, skip: 1, weight: 1 },
-  ];
+  const b0 = { offset: 3, skip: 4, weight: 1 };
+  const b1 = { offset: 0, skip: 2, weight: 1 };
+  const b2 = { offset: 3, skip: 1, weight: 1 };
   assert.deepEqual([...populate([b0, b1, b2], 7)], [1, 0, 1, 0, 2, 2, 0]);
   assert.deepEqual([...populate([b0, b2], 7)], [0, 0, 0, 0, 1, 1, 1]);
 });

@@ -182,7 +182,8 @@ export class CheckHarness {
     const members = [owner?.id === this.self.id ? owner : this.self, this.other.member];
     const place = (member: Member | undefined): number =>
       member === undefined ? NOBODY : members.indexOf(member);
-    const [service, epoch] = ['check', this.epoch];
+    const service = 'check';
+    const epoch = this.epoch;
     return {
       service,
       epoch,

@@ -111,10 +111,8 @@ export const sessionRules: readonly ProtocolRule[] = [
       await stage.publish({});
       await stage.publish({ owner: stage.other.member, second: stage.self });
       const term = stage.epoch;
-      const [lacks, has] = [
-        { epoch: term, refused: { [slot]: term } },
-        { epoch: term, refused: {} },
-      ];
+      const lacks = { epoch: term, refused: { [slot]: term } };
+      const has = { epoch: term, refused: {} };
       const entry = { ...stage.session(key), term };
       const part = { slots: [slot], term };
       const whole = [{ ...part, whole: true }, entry, { ...part, complete: true }];

@@ -21,7 +21,8 @@ function urlOf(server: Server): string {
 for (const host of ['127.0.0.1', '::1'])
   test(`an owner at ${host} serves what another instance forwards`, async () => {
     await using owner = await listening(host, ({ url }, response) => response.end(`owner of ${url ?? ''}`));
-    const [agent, peers] = [new Agent(), new DeadPeerDetector()];
+    const agent = new Agent();
+    const peers = new DeadPeerDetector();
     const to = { http: urlOf(owner), epoch: 1, token: 'secret', agent, peers };
     await using other = await listening('127.0.0.1', (request, response) =>
       forward(request, response, to, () => response.writeHead(503).end('the owner is not reached')),
@@ -33,7 +34,8 @@ for (const host of ['127.0.0.1', '::1'])
 
 test('a read is held for the next owner only if it has not reached this one', async () => {
   const crashing = await listening('127.0.0.1', ({ socket }) => socket.destroy());
-  const [agent, peers] = [new Agent(), new DeadPeerDetector()];
+  const agent = new Agent();
+  const peers = new DeadPeerDetector();
   const to = { http: urlOf(crashing), epoch: 1, token: 'secret', agent, peers };
   await using other = await listening('127.0.0.1', (request, response) =>
     forward(request, response, to, () => response.end('held')),

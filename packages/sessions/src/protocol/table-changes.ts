@@ -59,7 +59,9 @@ function endOfStretch(
 
 function stretchOf(table: HandoffTable, slot: number, count: number): DeltaEntry {
   const { owners, seconds, terms, ownerSince, secondSince } = table;
-  const [owner = NOBODY, second = NOBODY, term = 0] = [owners[slot], seconds[slot], terms[slot]];
+  const owner = owners[slot] ?? NOBODY;
+  const second = seconds[slot] ?? NOBODY;
+  const term = terms[slot] ?? 0;
   return [slot, count, owner, second, term, ownerSince[slot] ?? 0, secondSince[slot] ?? 0];
 }
 

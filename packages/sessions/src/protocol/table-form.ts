@@ -100,7 +100,8 @@ function readSlots(
   { owners, seconds, terms, ownerSince, secondSince }: SlotArrays,
   members: number,
 ): void {
-  const [size, nobody] = [BYTES_PER_SLOT, NOBODY];
+  const size = BYTES_PER_SLOT;
+  const nobody = NOBODY;
   for (let slot = 0; slot < owners.length; slot += 1) {
     const at = slot * size;
     const owner = slots.getUint16(at, true);

@@ -69,7 +69,8 @@ export function keyLines(key: UserKey): KeyLines {
     return { rules: [], key: value, condition, refusals };
   }
   const { text, is, not, value, causes, isForm } = placeOf(key);
-  const [matches, isRefused] = [`{ ${text} -m reg '${is}' }`, `{ ${text} -m reg '${not}' }`];
+  const matches = `{ ${text} -m reg '${is}' }`;
+  const isRefused = `{ ${text} -m reg '${not}' }`;
   const found = `${matches} !${isRefused}`;
   const named = {
     // `concat()` makes a copy, because in `use-server` HAProxy 2.6 finds no server by a hash of the variable itself.

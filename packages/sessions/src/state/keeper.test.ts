@@ -65,7 +65,8 @@ function write(to: SessionKeeper, key: string, text: string, ticket: number): bo
 
 /** Returns an owner `a` and its backup owner `b`, fully replicated at time 0. */
 function pair(): [SessionKeeper, SessionKeeper] {
-  const [a, b] = [keeper('a'), keeper('b')];
+  const a = keeper('a');
+  const b = keeper('b');
   for (const one of [a, b]) one.tell(table({ epoch: 1, seat: 'ab' }), 0);
   copyAll(a, b, 0);
   return [a, b];
@@ -154,7 +155,8 @@ test('a copy that came late changes nothing', () => {
 });
 
 test('a copy that a lagging backup owner rejected is resent as soon as it has the newer table', () => {
-  const [[a], c] = [pair(), keeper('c')];
+  const [a] = pair();
+  const c = keeper('c');
   c.tell(table({ epoch: 1, seat: 'ab' }), 0);
   const newer = table({ epoch: 2, seat: 'ac', since: [1, 2] });
   a.tell(newer, 1);
@@ -170,7 +172,8 @@ test('a copy that a lagging backup owner rejected is resent as soon as it has th
 });
 
 test('an owner asks a backup owner that got the slot by a handoff for its lease at once, and only once', () => {
-  const [[a], c] = [pair(), keeper('c')];
+  const [a] = pair();
+  const c = keeper('c');
   c.tell(table({ epoch: 1, seat: 'ab' }), 0);
   a.freeze(2, [0], 1);
   c.import(a.export(2, [0], { recipient: { to: 'c1', as: 'second' }, now: 1 }), 1);
@@ -338,7 +341,8 @@ test('a table that names an earlier run of the instance gives it no slots', () =
 
 for (const isChanged of [false, true])
   test(`an import after a pre-copy carries ${isChanged ? 'a slot that has changed' : 'no unchanged slot'}`, () => {
-    const [[a, b], c] = [pair(), keeper('c')];
+    const [a, b] = pair();
+    const c = keeper('c');
     write(a, 'ann', '1', 1);
     const early = a.preCopy(2, [0], { id: 'first', now: 0 });
     assert.equal(a.admit(0, 0).to, 'run');

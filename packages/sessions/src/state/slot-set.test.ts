@@ -8,7 +8,8 @@ test('it contains what was added and not deleted', async () => {
   const change = fc.record({ slot: fc.integer({ min: 0, max: SLOTS - 1 }), isAdded: fc.boolean() });
   await fc.assert(
     fc.property(fc.array(change), (changes) => {
-      const [slots, expected] = [new SlotSet(), new Set<number>()];
+      const slots = new SlotSet();
+      const expected = new Set<number>();
       for (const { slot, isAdded } of changes) {
         if (isAdded) slots.add(slot);
         else slots.delete(slot);

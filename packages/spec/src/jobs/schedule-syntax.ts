@@ -94,7 +94,8 @@ function portableItem(written: string, field: Field): string | undefined {
   const range = written.replace(/^\d+(?=\/)/, `$&-${field.most}`);
   const item = field === WEEKDAY ? range.replace(/^([1-6])-0\b/, `$1-${SUNDAY}`) : range;
   const [, first, last = first, step] = /^(\d\d?)(?:-(\d\d?)(?:\/([1-9]\d?))?)?$/.exec(item) ?? [];
-  const [from, to] = [Number(first), Number(last)];
+  const from = Number(first);
+  const to = Number(last);
   if (!(field.least <= from && from <= to && to <= field.most)) return undefined;
   return field === WEEKDAY && to === SUNDAY ? weekdaysFrom(from, step) : item;
 }

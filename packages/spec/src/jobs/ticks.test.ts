@@ -50,7 +50,8 @@ test('the next tick is the first minute at which the local clock matches', async
     ['America/Santiago', '2027-04-04T03:00Z'],
     ['Australia/Lord_Howe', '2027-10-02T15:30Z'],
   );
-  const [minutes, hours] = [fc.integer({ min: 0, max: 59 }), fc.integer({ min: 2, max: 4 })];
+  const minutes = fc.integer({ min: 0, max: 59 });
+  const hours = fc.integer({ min: 2, max: 4 });
   await fc.assert(
     fc.property(
       changes,

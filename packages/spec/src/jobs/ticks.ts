@@ -24,7 +24,8 @@ export function nextTick({ schedule, timeZone }: Schedule, after: number): numbe
 }
 
 /** Fixed years keep the answer from depending on the day. These have every date on every day of the week. */
-const [FIRST_YEAR, LAST_YEAR] = [Date.UTC(2027, 0), Date.UTC(2039, 0)];
+const FIRST_YEAR = Date.UTC(2027, 0);
+const LAST_YEAR = Date.UTC(2039, 0);
 
 /**
  * Returns a local time of the schedule, such as `2027-03-28 02:30`, that daylight saving skips or repeats. A schedule

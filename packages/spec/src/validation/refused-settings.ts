@@ -112,7 +112,8 @@ export function refusedSettings(data: unknown): ValidationFinding[] {
   const isGalera = valueAt(data, 'database', 'topology') === 'galera';
   const entries = entriesOf(valueAt(data, 'database', 'settings'));
   return entries.flatMap(([key, value]): ValidationFinding[] => {
-    const [path, name] = [['database', 'settings', key], settingName(key)];
+    const path = ['database', 'settings', key];
+    const name = settingName(key);
     const [first] = entries.find(([other]) => settingName(other) === name) ?? [];
     const why = first === key ? nameRefusal(name, isGalera) : `it is the same variable as ${first}`;
     if (why !== undefined)

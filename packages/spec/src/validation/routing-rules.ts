@@ -140,7 +140,8 @@ function checkTls(data: unknown): ValidationFinding[] {
 function checkAcme(data: unknown): ValidationFinding[] {
   if (!isMap(valueAt(data, 'router', 'tls', 'acme')) || has(data, 'tls', 'acme', 'hosts')) return [];
   const hosts = hostsOf(served(data));
-  const [path, wildcard] = [['tls', 'acme', 'hosts'], hosts.find(isWildcard)];
+  const path = ['tls', 'acme', 'hosts'];
+  const wildcard = hosts.find(isWildcard);
   if (wildcard !== undefined && !has(data, 'tls', 'secret')) {
     const problem = `missing, and the HTTP-01 challenge cannot prove ${wildcard}`;
     return [wrongValue(path, problem, 'a list of its hosts, or a wildcard certificate in router.tls.secret')];

@@ -172,7 +172,8 @@ function checkRollout({ services }: App, service: Service, data: unknown): Valid
     );
   if (services.some(({ name }) => name === `${service.name}-canary`))
     return refuse(`its canary would have the name of the service ${service.name}-canary`);
-  const [{ steps, pauseAt }, path] = [service.rollout, pathOf(service, 'rollout')];
+  const { steps, pauseAt } = service.rollout;
+  const path = pathOf(service, 'rollout');
   return [
     ...(steps.every((share, index) => share > (steps[index - 1] ?? -1))
       ? []

@@ -49,7 +49,9 @@ export class ClientInput {
   beginStream(stream: Stream, sequence = 0): void {
     this.#stream = stream;
     this.nextSequence = sequence;
-    [this.#bytesLeft, this.#isLastPacket, this.#isContinued] = [0, false, false];
+    this.#bytesLeft = 0;
+    this.#isLastPacket = false;
+    this.#isContinued = false;
   }
 
   /** Removes and returns the next bytes of the stream, if any have arrived. */

@@ -57,7 +57,9 @@ export function parseGreeting(payload: Buffer): Greeting {
   const version = Buffer.from(fields.terminated());
   const connectionId = fields.integer(4);
   const firstPart = fields.bytes(9).subarray(0, 8);
-  const [low, collation, status] = [fields.integer(2), fields.integer(1), fields.integer(2)];
+  const low = fields.integer(2);
+  const collation = fields.integer(1);
+  const status = fields.integer(2);
   const capabilities = low | (fields.integer(2) << 16);
   const extensions = fields.bytes(11).readUInt32LE(7);
   const scramble = Buffer.concat([firstPart, fields.bytes(SCRAMBLE_BYTES - 8)]);
@@ -109,7 +111,8 @@ export function parseLogin(payload: Buffer, greeting: Greeting): LoginRequest {
   const database = has(CAPABILITY.withDatabase) ? fields.terminated().toString('latin1') : '';
   const { isNative, attributes } = parseLoginEnd(fields, capabilities);
   const extensions = has(CAPABILITY.mysql) ? 0 : head.readUInt32LE(28) & greeting.extensions;
-  const [maxPacket, collation] = [head.readUInt32LE(4), head.readUInt8(8)];
+  const maxPacket = head.readUInt32LE(4);
+  const collation = head.readUInt8(8);
   const login = { capabilities, extensions, maxPacket, collation, user, database, attributes };
   return { login, token: isNative ? token : undefined };
 }
@@ -148,7 +151,8 @@ export function loginPayload(login: Login, token: Buffer, isEncrypted: boolean):
 }
 
 export function changeUserPayload(login: Login, token: Buffer): Buffer {
-  const [code, collation] = [integer(COMMAND.changeUser, 1), integer(login.collation, 2)];
+  const code = integer(COMMAND.changeUser, 1);
+  const collation = integer(login.collation, 2);
   return Buffer.concat([code, ...credentials(login, token), collation, ...loginEnd(login)]);
 }
 

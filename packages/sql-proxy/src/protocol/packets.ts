@@ -198,7 +198,8 @@ export interface SessionReport {
 /** Parses an OK packet, which also ends rows if the client has deprecated EOF packets. */
 export function parseOk(payload: Buffer): Completion {
   const fields = new Fields(payload, 1);
-  const [affected, insertId] = [fields.count(), fields.count()];
+  const affected = fields.count();
+  const insertId = fields.count();
   const affectedRows = payload[0] === MARKER.ok ? affected : -1;
   return { affectedRows, insertId, status: fields.integer(2), warnings: fields.integer(2) };
 }
@@ -254,7 +255,8 @@ function readEntries(entries: Buffer, keeps: string): { report: SessionReport; k
 
 /** Returns the payloads of whole packets that are not continued. */
 export function payloadsOf(bytes: Buffer): Buffer[] {
-  const [fields, payloads] = [new Fields(bytes), [] as Buffer[]];
+  const fields = new Fields(bytes);
+  const payloads = [] as Buffer[];
   while (!fields.isOver) payloads.push(fields.bytes(fields.integer(HEADER) & MAX_PAYLOAD));
   return payloads;
 }
@@ -296,7 +298,8 @@ export interface FirstRow {
 
 /** Returns the values of a row in the text protocol. */
 export function textValues(row: Buffer): (string | null)[] {
-  const [fields, values] = [new Fields(row), [] as (string | null)[]];
+  const fields = new Fields(row);
+  const values = [] as (string | null)[];
   while (!fields.isOver) {
     const isNull = row[fields.at] === MARKER.null;
     if (isNull) fields.integer(1);

@@ -19,7 +19,8 @@ function pieces(bytes: Buffer, lengths: readonly number[]): Buffer[] {
 
 /** Each receiver gets the bytes of its own response. */
 function read(capabilities: number, shapes: readonly Shape[], chunks: readonly Buffer[]): string[] {
-  const [reader, ended] = [new ResponseReader(capabilities), [] as string[]];
+  const reader = new ResponseReader(capabilities);
+  const ended = [] as string[];
   for (const shape of shapes) {
     let hex = '';
     reader.expect({ shape, onData: (bytes) => (hex += bytes.toString('hex')), onEnd: () => ended.push(hex) });
@@ -123,7 +124,8 @@ test("a client's file ends at its empty packet, and the next command stays, wher
       anyCuts,
       (parts, next, cuts) => {
         const file = Buffer.concat([...parts, Buffer.alloc(0)].map((part, index) => packet(index + 2, part)));
-        const [input, streamed] = [new ClientInput(), [] as Buffer[]];
+        const input = new ClientInput();
+        const streamed = [] as Buffer[];
         input.beginStream('file', 2);
         for (const chunk of pieces(Buffer.concat([file, packet(0, next)]), cuts)) {
           input.push(chunk);

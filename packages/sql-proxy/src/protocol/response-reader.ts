@@ -182,11 +182,9 @@ export class ResponseReader {
 
   #readPrepared(payload: Buffer, receiver: Receiver): void {
     if (payload.length < PREPARED_BYTES) throw new ProtocolError('a prepared statement has no id');
-    const [id, columns, parameters] = [
-      payload.readUInt32LE(1),
-      payload.readUInt16LE(5),
-      payload.readUInt16LE(7),
-    ];
+    const id = payload.readUInt32LE(1);
+    const columns = payload.readUInt16LE(5);
+    const parameters = payload.readUInt16LE(7);
     payload.writeUInt32LE(receiver.onPrepared?.(id, parameters) ?? id, 1);
     const separators = this.#hasEofPackets ? Math.sign(columns) + Math.sign(parameters) : 0;
     this.#packetsLeft = columns + parameters + separators;

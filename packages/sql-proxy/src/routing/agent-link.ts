@@ -111,18 +111,20 @@ export class AgentLink {
   }
 
   #receive(news: News): void {
-    const [{ route }, now, askedAt] = [this, this.#options.clock(), this.#askedAt];
-    [route.news, route.retryAt, this.isConnected] = [news, 0, true];
+    const { route } = this;
+    const now = this.#options.clock();
+    const askedAt = this.#askedAt;
+    route.news = news;
+    route.retryAt = 0;
+    this.isConnected = true;
     // The agent counts on this as soon as the proxy has reported the turn.
     if (!isUsable(news.primary)) route.grantedUntil = 0;
     if (news.grant !== undefined && askedAt !== undefined) {
       const lasts = news.primary === 'closed' ? TIMING.confirmed : news.grant;
       if (isUsable(news.primary)) route.grantedUntil = askedAt + news.grant;
-      [route.confirmedUntil, route.askedAt, this.#askedAt] = [
-        askedAt + TIMING.confirmed,
-        undefined,
-        undefined,
-      ];
+      route.confirmedUntil = askedAt + TIMING.confirmed;
+      route.askedAt = undefined;
+      this.#askedAt = undefined;
       this.#renewAt = askedAt + Math.max(lasts / 2, TIMING.askAgain);
     } else {
       this.#renewAt = 0;
@@ -135,9 +137,13 @@ export class AgentLink {
   #disconnect(): void {
     this.#call?.over.abort();
     this.#call?.reports.destroy();
-    [this.#call, this.#askedAt, this.#renewAt, this.isConnected] = [undefined, undefined, 0, false];
+    this.#call = undefined;
+    this.#askedAt = undefined;
+    this.#renewAt = 0;
+    this.isConnected = false;
     this.#reported = { seen: 0, settled: 0 };
-    [this.route.grantedUntil, this.route.confirmedUntil] = [0, 0];
+    this.route.grantedUntil = 0;
+    this.route.confirmedUntil = 0;
     this.route.askedAt ??= this.#options.clock();
   }
 }

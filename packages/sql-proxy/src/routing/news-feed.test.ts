@@ -16,7 +16,8 @@ async function followed() {
     grant: () => GRANT,
     clock: () => state.now,
   });
-  const [reports, gone] = [new PassThrough({ objectMode: true }), new AbortController()];
+  const reports = new PassThrough({ objectMode: true });
+  const gone = new AbortController();
   const grants: number[] = [];
   (feed.follow(reports, gone.signal) as PassThrough).on('data', ({ grant }: { grant?: number }) => {
     if (grant !== undefined) grants.push(grant);

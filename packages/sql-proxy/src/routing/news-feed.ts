@@ -98,7 +98,8 @@ export class NewsFeed implements NewsSource, ClientDrain {
   publish(): News {
     const now = { ...this.#offer(), ...this.#deps.about(), run: this.#run };
     if (!isDeepStrictEqual(now, this.#last)) {
-      [this.#last, this.#turn] = [now, this.#turn + 1];
+      this.#last = now;
+      this.#turn = this.#turn + 1;
       for (const { output } of this.#followers) output.write({ ...now, turn: this.#turn });
     }
     return { ...now, turn: this.#turn };

@@ -30,7 +30,8 @@ test('the primary gets statements only under a grant, and its sessions wait for 
 });
 
 test('a later epoch replaces a primary that goes on granting, even while its own grant has expired', () => {
-  const [stale, later] = [route('a', { primary: 'open' }, FRESH), route('b', { primary: 'open', epoch: 6 })];
+  const stale = route('a', { primary: 'open' }, FRESH);
+  const later = route('b', { primary: 'open', epoch: 6 });
   assert.deepEqual(verdicts(stale, later), [REPLACED, 'wait']);
   assert.equal(choose([stale, later], 'writes', NOW), later);
   assert.equal(choose([stale, route('b', { primary: 'paused', epoch: 6 })], 'writes', NOW), undefined);
@@ -38,10 +39,8 @@ test('a later epoch replaces a primary that goes on granting, even while its own
 
 test('a grant replaces a silent primary of any epoch', () => {
   for (const epoch of [5, 9]) {
-    const [gone, next] = [
-      route('a', { primary: 'open', epoch }, { ...FRESH, ...SILENT }),
-      route('b', { primary: 'open' }, FRESH),
-    ];
+    const gone = route('a', { primary: 'open', epoch }, { ...FRESH, ...SILENT });
+    const next = route('b', { primary: 'open' }, FRESH);
     assert.deepEqual(verdicts(gone, next), [REPLACED, 'use']);
     assert.equal(choose([gone, next], 'writes', NOW), next);
   }
@@ -62,14 +61,16 @@ test('a co-writer keeps working while it is about to become the primary', () => 
 
 test('reads go to the replica with the fewest sessions, and to the primary only without one', () => {
   const primary = route('a', { primary: 'open' }, FRESH);
-  const [busy, idle] = [route('b', { replica: 'open' }, { sessions: 2 }), route('c', { replica: 'open' })];
+  const busy = route('b', { replica: 'open' }, { sessions: 2 });
+  const idle = route('c', { replica: 'open' });
   assert.equal(choose([primary, busy, idle], 'reads', NOW), idle);
   assert.equal(choose([primary, route('b', { replica: 'full' })], 'reads', NOW), primary);
   assert.equal(verdictOf([primary, idle], primary, 'reads', NOW), 'improve');
 });
 
 test('sessions leave a silent replica only if another server takes them', () => {
-  const [primary, silent] = [route('a', { primary: 'open' }, FRESH), route('b', { replica: 'open' }, SILENT)];
+  const primary = route('a', { primary: 'open' }, FRESH);
+  const silent = route('b', { replica: 'open' }, SILENT);
   assert.equal(verdictOf([silent], silent, 'reads', NOW), 'wait');
   assert.equal(verdictOf([primary, silent], silent, 'reads', NOW), 'finish');
   assert.equal(typeof verdictOf([primary, silent], silent, 'reads', NOW + 2 * TIMEOUT), 'object');

@@ -77,7 +77,8 @@ export class Routes {
 
   /** A session that is going to send something passes `isActive`, which keeps the route confirmed. */
   verdict(route: Route, role: Role, isActive: boolean): Verdict {
-    const [now, link] = [this.#options.clock(), this.#linkOf.get(route)];
+    const now = this.#options.clock();
+    const link = this.#linkOf.get(route);
     if (isActive || link?.awaitsReport === true) link?.renew(now);
     const verdict = verdictOf(this.#routes, route, role, now);
     return this.#isHeld && (verdict === 'use' || verdict === 'improve') ? 'finish' : verdict;

@@ -9,7 +9,8 @@ const VERSION = /\d{5,6}/y;
  * of an executable comment stays.
  */
 export function masked(sql: string, hasEscapes: boolean): string {
-  let [result, at] = ['', 0];
+  let result = '';
+  let at = 0;
   while (at < sql.length) {
     const plain = plainEnd(sql, at);
     result += sql.slice(at, plain);

@@ -109,10 +109,8 @@ export class StatementRecorder {
   #countedFor({ login, label, state }: SessionView, { statement, bytes }: ClientCommand): [string, Counted] {
     const sql = statement?.sql ?? bytes.toString('latin1', HEADER + 1, HEADER + 1 + READ_LENGTH);
     const quoting = { hasEscapes: state.hasEscapes, hasAnsiQuotes: (state.status & STATUS.ansiQuotes) !== 0 };
-    const [service, version] = [
-      label?.service ?? ownerOf({ user: login.user, sql: '' }).owner,
-      label?.version ?? this.#options.version,
-    ];
+    const service = label?.service ?? ownerOf({ user: login.user, sql: '' }).owner;
+    const version = label?.version ?? this.#options.version;
     const own = statementShape(sql, quoting);
     const hasRoom = this.#counted.size < MOST_SHAPES || this.#counted.has(`${service} ${version} ${own}`);
     const shape = hasRoom && own !== '' ? own : OTHERS;
@@ -146,10 +144,13 @@ export class StatementRecorder {
 
   /** Reports what has been counted. */
   async flush(): Promise<void> {
-    const [counted, now] = [this.#counted, this.#options.clock()];
+    const counted = this.#counted;
+    const now = this.#options.clock();
     clearTimeout(this.#timer);
     this.#certainFrom = this.#seen.count > EXACT_STATEMENTS ? this.#seen.time / EXACT_STATEMENTS : 0;
-    [this.#counted, this.#timer, this.#seen] = [new Map(), undefined, { count: 0, time: 0 }];
+    this.#counted = new Map();
+    this.#timer = undefined;
+    this.#seen = { count: 0, time: 0 };
     this.#noteChanges(counted, now);
     const reports = [...Map.groupBy(counted.values(), ({ service }) => service)].map(
       async ([service, own]) => {

@@ -86,7 +86,8 @@ export function parentOf(path: string): string {
 /** Listings are in this order, in which a folder is directly followed by everything in it. */
 export function comparePaths(a: string, b: string): number {
   if (a === b) return 0;
-  const [first, second] = [a.replaceAll('/', '\0'), b.replaceAll('/', '\0')];
+  const first = a.replaceAll('/', '\0');
+  const second = b.replaceAll('/', '\0');
   return Number(first > second) - Number(first < second);
 }
 

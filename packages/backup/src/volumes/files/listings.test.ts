@@ -68,7 +68,9 @@ function statesOf(steps: readonly (readonly [path: string, action: string])[]): 
   const files = new Map([['', entry('', 'folder', 0)]]);
   const states = [[...files.values()]];
   for (const [index, [path, action]] of steps.entries()) {
-    const [now, parent, known] = [index + 1, files.get(parentOf(path)), files.get(path)];
+    const now = index + 1;
+    const parent = files.get(parentOf(path));
+    const known = files.get(path);
     if (known?.kind === 'file' && action === 'file') files.set(path, entry(path, 'file', known.created, now));
     else if (parent?.kind === 'folder') {
       for (const name of [...files.keys()].filter((one) => `${one}/`.startsWith(`${path}/`)))
@@ -106,7 +108,8 @@ test('two snapshots give every file of a time that has lasted, nothing that was 
     .map((three) => three.toSorted((a, b) => a - b));
   await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 20 }), times, async (steps, three) => {
-      const [states, time = 0] = [three.map((at) => statesOf(steps)[at]), three[1]];
+      const states = three.map((at) => statesOf(steps)[at]);
+      const time = three[1] ?? 0;
       assertFits(await merged(time, states[0] ?? [], states[2] ?? []), time, states);
     }),
     { ...SEEDED, numRuns: 2_000 },

@@ -84,7 +84,8 @@ export class LocalVolume implements VolumeFiles {
     const live = await this.stat({ tree: 'live', path: entry.path });
     const keys = ['kind', 'size', 'modified', 'mode', 'uid', 'gid'] as const;
     if (keys.some((key) => live[key] !== entry[key])) return false;
-    const [source, staged] = [bytePath(this.#root, entry.path), await this.#stagedPath(entry)];
+    const source = bytePath(this.#root, entry.path);
+    const staged = await this.#stagedPath(entry);
     await rm(staged, { force: true });
     // Some file systems have no hard links. The check reads the link, in case the live file is replaced meanwhile.
     await link(source, staged).catch(() => undefined);
@@ -120,7 +121,8 @@ export class LocalVolume implements VolumeFiles {
   }
 
   async swap(): Promise<void> {
-    const [staged, replaced] = [this.#folder('staged'), this.#folder('replaced')];
+    const staged = this.#folder('staged');
+    const replaced = this.#folder('replaced');
     await writeFile(join(this.#work, SWAPPING), '');
     await mkdir(replaced, 0o700);
     for (const folder of [staged, this.#work]) await syncFolder(folder);

@@ -28,14 +28,16 @@ const TEXT = { most: 4 * 1024 ** 2, line: 150, perFileByte: 1e-5 } as const;
 export async function* inPieces(
   batches: AsyncIterable<readonly FileEntry[]>,
 ): AsyncGenerator<FileEntry[], void> {
-  let [piece, text] = [[] as FileEntry[], 0];
+  let piece = [] as FileEntry[];
+  let text = 0;
   for await (const batch of batches)
     for (const entry of batch) {
       piece.push(entry);
       text += TEXT.line + entry.path.length + entry.size * TEXT.perFileByte;
       if (crc32(entry.path) % LINES_PER_PIECE !== 1 && text < TEXT.most) continue;
       yield piece;
-      [piece, text] = [[], 0];
+      piece = [];
+      text = 0;
     }
   if (piece.length > 0) yield piece;
 }
@@ -45,7 +47,8 @@ const NUMBERS_PER_ENTRY = 8;
 /** Returns a digest of everything that a scan tells about these entries. */
 export function stampOf(entries: readonly FileEntry[]): string {
   const numbers = new Float64Array(NUMBERS_PER_ENTRY * entries.length);
-  let [at, names] = [0, ''];
+  let at = 0;
+  let names = '';
   for (const { kind, path, target, mode, uid, gid, modified, changed, created, size } of entries) {
     names += target === undefined ? `${path}\0` : `${path}\0/${target}\0`;
     numbers[at++] = kind.charCodeAt(0) + 256 * kind.length;
@@ -61,7 +64,10 @@ export function stampOf(entries: readonly FileEntry[]): string {
 }
 
 export function totalsOf(entries: readonly FileEntry[]): Totals {
-  let [files, bytes, unreadable, owner] = [0, 0, 0, undefined as number | undefined];
+  let files = 0;
+  let bytes = 0;
+  let unreadable = 0;
+  let owner = undefined as number | undefined;
   for (const { kind, size, uid, path } of entries) {
     if (kind === 'unreadable') unreadable += 1;
     if (kind === 'file') files += 1;

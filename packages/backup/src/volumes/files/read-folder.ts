@@ -49,7 +49,8 @@ class Scan {
   #parallelBatches = 0;
 
   constructor(root: string, watch: FolderWatch | undefined) {
-    [this.#root, this.#watch] = [root, watch];
+    this.#root = root;
+    this.#watch = watch;
   }
 
   /** Folders and links are read through their open parent, so replacing one of its parents by a link leads nowhere else. */
@@ -97,7 +98,10 @@ class Scan {
     const ended = performance.now();
     // On a busy machine, one batch may be slow only because this process had to wait for a CPU.
     this.#slowBatches = ended - began > TIMING.slow ? this.#slowBatches + 1 : 0;
-    if (this.#slowBatches > 1) [this.#parallelBatches, this.#slowBatches] = [PARALLEL_BATCHES, 0];
+    if (this.#slowBatches > 1) {
+      this.#parallelBatches = PARALLEL_BATCHES;
+      this.#slowBatches = 0;
+    }
     if (ended - this.#pausedAt > TIMING.slice) {
       await setImmediate();
       this.#pausedAt = performance.now();

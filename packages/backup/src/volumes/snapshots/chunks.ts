@@ -79,7 +79,8 @@ export async function* storedContent(archive: Archive, entry: FileEntry): AsyncG
 }
 
 export async function* inChunks(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
-  let [held, size] = [[] as Uint8Array[], 0];
+  let held = [] as Uint8Array[];
+  let size = 0;
   for await (const part of content) {
     noteStreamed(part);
     held.push(part);

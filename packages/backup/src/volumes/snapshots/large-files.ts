@@ -46,7 +46,8 @@ export class LargeFiles implements AsyncDisposable {
   hasNews = false;
 
   constructor(files: VolumeFiles, request: SnapshotRequest) {
-    [this.#files, this.#request] = [files, request];
+    this.#files = files;
+    this.#request = request;
   }
 
   /** The chunks that may not be in a snapshot yet. */
@@ -62,12 +63,14 @@ export class LargeFiles implements AsyncDisposable {
    * @param completeUntil the archive has every write to the volume before this time
    */
   beginScan(startedAt: number, completeUntil: number): void {
-    [this.problem, this.#failure] = [this.#failure, undefined];
+    this.problem = this.#failure;
+    this.#failure = undefined;
     for (const [path, { foundAt, uploading, restsUntil }] of this.#known)
       if (foundAt < this.#scan.startedAt && uploading === undefined && restsUntil <= startedAt)
         this.#known.delete(path);
     this.#scan = { startedAt, previousAt: this.#scan.startedAt, completeUntil };
-    [this.completeUntil, this.hasNews] = [Infinity, false];
+    this.completeUntil = Infinity;
+    this.hasNews = false;
   }
 
   takes({ size }: FileEntry): boolean {
@@ -111,7 +114,8 @@ export class LargeFiles implements AsyncDisposable {
 
   async #store(file: LargeFile): Promise<void> {
     const { now, onChunk, signal } = this.#request;
-    const [{ found, foundAt, stored }, began] = [file, now()];
+    const { found, foundAt, stored } = file;
+    const began = now();
     const onRead = (): void => [signal, this.#over.signal].forEach((one) => one.throwIfAborted());
     onRead();
     await untilNextTick([found]);
@@ -124,9 +128,13 @@ export class LargeFiles implements AsyncDisposable {
       { tree: 'live', found, stored: stored?.chunks, attempts: 1, onRead },
       { ...this.#request, onChunk: noted },
     );
-    if (entry.kind !== 'vanished') [file.stored, file.storedUntil] = [entry, foundAt];
+    if (entry.kind !== 'vanished') {
+      file.stored = entry;
+      file.storedUntil = foundAt;
+    }
     file.restsUntil = now() + restAfter(now() - began, stored?.chunks ?? [], entry.chunks ?? []);
-    [file.uploading, this.hasNews] = [undefined, true];
+    file.uploading = undefined;
+    this.hasNews = true;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

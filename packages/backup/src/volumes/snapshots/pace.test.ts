@@ -5,7 +5,8 @@ import { dueAt, dueScan } from './pace.ts';
 import { expiredSnapshots } from './snapshot-retention.ts';
 
 const AT_REST = { triedAt: 0, wasEarly: false, hasNews: false, isDormant: false };
-const [HOUR, DAY] = [3_600_000, 86_400_000];
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 
 test('however many files there are, a scan comes within 25 s, and never within 10 s', () => {
   const firstDue = (names: number): unknown =>

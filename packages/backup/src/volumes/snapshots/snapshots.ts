@@ -40,7 +40,8 @@ export interface VolumeSummary {
 
 export async function summarizeSnapshots(archive: Archive): Promise<VolumeSummary[]> {
   const summaries = [...(await listSnapshots(archive))].map(async ([volume, all]) => {
-    const [from = 0, until = 0] = [all[0]?.time, all.at(-1)?.time];
+    const from = all[0]?.time ?? 0;
+    const until = all.at(-1)?.time ?? 0;
     const { files, bytes } =
       (await readSnapshot(archive, { volume, time: until }).catch(unlessDamaged)) ?? {};
     return { volume, snapshots: all.length, from, until, files, bytes };
@@ -124,7 +125,8 @@ export async function writeListing(
   const batches = async function* (): AsyncGenerator<FileEntry[], void> {
     for await (const entry of entries) yield [entry];
   };
-  const [listing, totals]: [StoredPiece[], Totals[]] = [[], []];
+  const listing: StoredPiece[] = [];
+  const totals: Totals[] = [];
   for await (const piece of inPieces(batches())) {
     listing.push(await writePiece({ archive }, piece));
     totals.push(totalsOf(piece));

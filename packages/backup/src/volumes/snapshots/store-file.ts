@@ -64,7 +64,9 @@ async function storeContent(
   { found, stored, onRead }: FileToStore,
   target: ChunkTarget,
 ): Promise<FileEntry> {
-  const [hash, chunks, known] = [createHash('sha256'), [] as string[], new Set(stored)];
+  const hash = createHash('sha256');
+  const chunks = [] as string[];
+  const known = new Set(stored);
   let size = 0;
   for await (const chunk of inChunks(content)) {
     hash.update(chunk);

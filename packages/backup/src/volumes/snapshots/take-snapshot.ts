@@ -112,7 +112,8 @@ export async function storeTree(
   request: SnapshotRequest,
 ): Promise<StoredTree> {
   const { archive, volume, now } = request;
-  const [startedAt, keys] = [now(), keysOf(archive)];
+  const startedAt = now();
+  const keys = keysOf(archive);
   const before = source.previous?.keys === keys ? source.previous.listing : [];
   const trusted = source.trustsPrevious === true ? before : [];
   const indexes = new Map(
@@ -120,7 +121,8 @@ export async function storeTree(
   );
   const previous = new PreviousListing(archive, before);
   const reader = new TreeReader(files, source, previous, request);
-  const [listing, totals]: [StoredPiece[], Totals[]] = [[], []];
+  const listing: StoredPiece[] = [];
+  const totals: Totals[] = [];
   // The previous listing is read in order, while the pieces before are still being stored.
   const steps = async function* (): AsyncGenerator<() => Promise<[StoredPiece, Totals]>, void> {
     const { tree, watches } = source;
@@ -135,7 +137,9 @@ export async function storeTree(
     listing.push(piece);
     totals.push(total);
   }
-  const [{ names, changing, unreadable }, sum, time] = [reader, sumOf(totals), now()];
+  const { names, changing, unreadable } = reader;
+  const sum = sumOf(totals);
+  const time = now();
   const problem =
     unreadable &&
     `${counted(sum.unreadable, 'file or folder', 'files or folders')} cannot be read, such as ${pathText(unreadable)}`;
@@ -158,7 +162,8 @@ class PreviousListing {
   isDamaged = false;
 
   constructor(archive: Archive, pieces: readonly StoredPiece[]) {
-    [this.#archive, this.#pieces] = [archive, pieces];
+    this.#archive = archive;
+    this.#pieces = pieces;
   }
 
   /** A path that it does not find is new. */
@@ -173,7 +178,8 @@ class PreviousListing {
       throw new OperationError(
         'the scan reports files as unchanged that the previous snapshot does not list',
       );
-    [this.#next, this.#entries] = [index + 1, []];
+    this.#next = index + 1;
+    this.#entries = [];
     return piece;
   }
 
@@ -216,7 +222,10 @@ class TreeReader {
   unreadable: string | undefined;
 
   constructor(files: VolumeFiles, source: TreeSource, previous: PreviousListing, request: SnapshotRequest) {
-    [this.#files, this.#source, this.#previous, this.#request] = [files, source, previous, request];
+    this.#files = files;
+    this.#source = source;
+    this.#previous = previous;
+    this.#request = request;
   }
 
   async compare(scanned: readonly FileEntry[]): Promise<Compared[]> {

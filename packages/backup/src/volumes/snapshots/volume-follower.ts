@@ -51,7 +51,9 @@ export class VolumeFollower {
 
   constructor(deps: FollowerDependencies) {
     const progress = (text: string): void => void (this.activity &&= { at: deps.now(), text });
-    [this.#deps, this.#request, this.checked] = [deps, { ...deps, progress }, deps.checked];
+    this.#deps = deps;
+    this.#request = { ...deps, progress };
+    this.checked = deps.checked;
   }
 
   get hasNews(): boolean {
@@ -60,7 +62,10 @@ export class VolumeFollower {
 
   /** Records that nothing has written to the volume since the last round. */
   confirm(until: number): void {
-    if (this.checked !== undefined) [this.checked, this.scannedAt] = [{ ...this.checked, until }, until];
+    if (this.checked !== undefined) {
+      this.checked = { ...this.checked, until };
+      this.scannedAt = until;
+    }
   }
 
   /** Returns the chunks that were used before this call, once all others are in a snapshot or of no use any more. */
@@ -99,7 +104,8 @@ export class VolumeFollower {
   }
 
   async #takeUnlessQuiet(round: Round): Promise<TakenSnapshot> {
-    const [{ previous }, at] = [this, this.#deps.now()];
+    const { previous } = this;
+    const at = this.#deps.now();
     const state = await this.#watchState();
     if (state === 'quiet' && round.kind === 'changes' && previous !== undefined && at < this.#trustedUntil) {
       this.confirm(at);
@@ -134,11 +140,13 @@ export class VolumeFollower {
 
   async #take(round: Round): Promise<TakenSnapshot> {
     const { volume, now, signal, onChecked } = this.#deps;
-    const [isContinuous, repairs] = [round.kind === 'changes', round.kind === 'repair'];
+    const isContinuous = round.kind === 'changes';
+    const repairs = round.kind === 'repair';
     signal.throwIfAborted();
     this.#trustedUntil = 0;
     if (!isContinuous || this.previous === undefined) await this.#readPrevious();
-    const [files, startedAt] = [await this.#open(), now()];
+    const files = await this.#open();
+    const startedAt = now();
     const large = await this.#largeFiles(files, round, startedAt);
     const source = { previous: repairs ? undefined : this.previous, trustsPrevious: isContinuous, large };
     const stored = await storeLive(
@@ -158,7 +166,8 @@ export class VolumeFollower {
   }
 
   #checkedUntil(checked: VolumeCheck, scannedAt: number): void {
-    [this.checked, this.scannedAt] = [checked, scannedAt];
+    this.checked = checked;
+    this.scannedAt = scannedAt;
     if (checked.until === scannedAt) this.#trustedUntil = scannedAt + TRUSTED_FOR;
   }
 

@@ -138,7 +138,8 @@ function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
 }
 
 function Backup({ snapshot }: { snapshot: Snapshot }): VNode {
-  const [{ backup }, { at: now, unsavedKey }] = [snapshot.status, snapshot];
+  const { backup } = snapshot.status;
+  const { at: now, unsavedKey } = snapshot;
   const site = backup?.site?.role === 'replica' ? backup.site : undefined;
   return (
     <Card

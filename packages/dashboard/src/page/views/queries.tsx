@@ -77,7 +77,8 @@ function Table({ queries }: { queries: readonly Query[] }): VNode {
       </thead>
       <tbody>
         {queries.map((query) => {
-          const [row, { statement, service, version, change }] = [rowOf(query), query];
+          const row = rowOf(query);
+          const { statement, service, version, change } = query;
           return (
             <Fragment key={row}>
               <tr data-query={query.id} data-change={change?.kind}>

@@ -6,7 +6,10 @@ import { nearestMet, useLines, type ReportInput } from './text-report.ts';
 import { inPercent, grouped, resultSentence } from './sentence.ts';
 
 /** The chart's dimensions and margins, in SVG units. */
-const [WIDTH, HEIGHT, LEFT, BOTTOM] = [720, 300, 60, 40];
+const WIDTH = 720;
+const HEIGHT = 300;
+const LEFT = 60;
+const BOTTOM = 40;
 /** Latencies above this multiple of the target are drawn at the top edge. */
 const TOP = 3;
 

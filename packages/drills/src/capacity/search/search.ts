@@ -67,7 +67,8 @@ interface Knee {
 }
 
 function raise(trials: readonly Trial[], { first, most }: SearchOptions): SearchStep | Knee {
-  let [met, missed] = [0, Infinity];
+  let met = 0;
+  let missed = Infinity;
   let users = Math.min(first, most);
   for (let at = 0; ; at += 1) {
     if (met > 0 && missed < Infinity)

@@ -17,7 +17,8 @@ export function unevenTables(app: Pick<App, 'services'>, { services }: Pick<Stat
     const slots = instances.flatMap(({ state, share }) =>
       state === 'ready' && share !== undefined ? [Math.round(share * SLOTS)] : [],
     );
-    const [least, most] = [Math.min(...slots), Math.max(...slots)];
+    const least = Math.min(...slots);
+    const most = Math.max(...slots);
     return most - least > 1
       ? [`the owner table of ${name} is uneven: its ${slots.length} instances have ${least} to ${most} slots`]
       : [];

@@ -39,7 +39,8 @@ export function badRelease(
   const released = async (image: string): Promise<string | undefined> => {
     const object = await changeApp(client, ref, replacing(name, image, missingImage(image)));
     if (imageOf(object, name) !== missingImage(image)) return `the release of ${name} ${WRONG.replaced}`;
-    const [began, limit] = [performance.now(), AbortSignal.any([interrupted, AbortSignal.timeout(patience)])];
+    const began = performance.now();
+    const limit = AbortSignal.any([interrupted, AbortSignal.timeout(patience)]);
     let outcome: ReleaseOutcome = 'waits';
     while (outcome === 'waits' && !limit.aborted) {
       await sleep(control.pace);

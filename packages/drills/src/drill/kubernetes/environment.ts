@@ -75,7 +75,8 @@ async function untilOver(going: Readonly<Going>, calls: LoadPodCalls): Promise<v
 }
 
 function writesOver(calls: LoadPodCalls, hurried: AbortSignal): Writes {
-  let [count, failed] = [0, 0];
+  let count = 0;
+  let failed = 0;
   return {
     get count() {
       return count;
@@ -87,7 +88,8 @@ function writesOver(calls: LoadPodCalls, hurried: AbortSignal): Writes {
     next: (signal) => unlessInterrupted(calls.nextWrite(), signal),
     lost: async () => {
       const found = await calls.lostWrites();
-      [count, failed] = [found.count, found.failed ?? 0];
+      count = found.count;
+      failed = found.failed ?? 0;
       return found.lost;
     },
     end: () => unlessInterrupted(calls.endWrites(), hurried),

@@ -48,7 +48,8 @@ export async function loseNode(
   );
   const lose = async (victim: Pod): Promise<string | undefined> => {
     const { name, labels = {} } = victim.metadata;
-    const [pod, container = ''] = [{ namespace, name }, labels[PART_LABEL]];
+    const pod = { namespace, name };
+    const container = labels[PART_LABEL] ?? '';
     if (labels[SERVICE_LABEL] !== undefined) await killPod(client, victim);
     else if (FROZEN_PARTS.includes(container))
       return injectInto(client, { pod, container }, freeze(FROZEN_SECONDS));

@@ -139,7 +139,9 @@ function pause(ms: number, within: number): number {
 
 /** Returns a function that reports this process's CPU usage and event loop utilisation since this call. */
 function usageSince(): () => Pick<StagePart, 'cpu' | 'loop'> {
-  const [start, cpu, loop] = [performance.now(), process.cpuUsage(), performance.eventLoopUtilization()];
+  const start = performance.now();
+  const cpu = process.cpuUsage();
+  const loop = performance.eventLoopUtilization();
   return () => {
     const { user, system } = process.cpuUsage(cpu);
     const elapsed = performance.now() - start;

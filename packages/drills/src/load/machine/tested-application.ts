@@ -48,7 +48,8 @@ export async function testedApplication(
   if (app.database === undefined) return { url, parts };
   const as = (user: string): ReturnType<typeof localDatabase> =>
     localDatabase(app, folder, { user, shell: target.env });
-  const [{ url: writer }, { url: watcher, accounts }] = [await as(migratorUser), await as(adminUser)];
+  const { url: writer } = await as(migratorUser);
+  const { url: watcher, accounts } = await as(adminUser);
   const database = { writer, watcher, ...(accounts === undefined ? {} : { accounts }) };
   return { url, parts, database };
 }

@@ -57,7 +57,8 @@ export interface Replay {
 export function replayOf(visit: Visit, entries: readonly ArchiveEntry[]): Replay {
   const keeps = new Map<ArchiveEntry, Record<string, KeepSource>>();
   const names = new Map<string, string>();
-  const [replaced, unknown] = [new Set<string>(), new Set<string>()];
+  const replaced = new Set<string>();
+  const unknown = new Set<string>();
   const keptPlaceholder = ({ entry, source }: Origin): Placeholder => {
     // A page that was loaded several times is loaded only once for its token.
     const id = JSON.stringify([entry.request.url, visit.start.indexOf(entry), source]);

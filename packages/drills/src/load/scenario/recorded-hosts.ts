@@ -20,7 +20,8 @@ export function isSameHost(host: string, main: string): boolean {
  * subdomains tend to be other programs (analytics, sign-on, a CDN), whose paths the application does not have.
  */
 export function isApiHost(host: string, main: string): boolean {
-  const [name, page] = [withoutPort(host), withoutWww(withoutPort(main))];
+  const name = withoutPort(host);
+  const page = withoutWww(withoutPort(main));
   if (withoutWww(name) === page) return true;
   const parent = page.slice(page.indexOf('.') + 1);
   const domain = [page, ...(parent.includes('.') ? [parent] : [])].find((end) => name.endsWith(`.${end}`));

@@ -17,7 +17,8 @@ export function trafficBetween(
   { service, version, ids }: CountedVersion,
 ): VersionTraffic {
   const servers = ids.map((id): VersionTraffic => {
-    const [earlier, after] = [last?.servers[`${service}:${id}`], now.servers[`${service}:${id}`]];
+    const earlier = last?.servers[`${service}:${id}`];
+    const after = now.servers[`${service}:${id}`];
     if (after === undefined) return NO_TRAFFIC;
     // A server that is added again counts from zero.
     const before = earlier !== undefined && earlier.requests <= after.requests ? earlier : undefined;

@@ -67,10 +67,8 @@ function requestFor(service: string, { desired }: PhaseInput): RolloutRequest | 
 
 /** A drill begins only while no release and no other canary is in progress. */
 function begunDrill(input: PhaseInput): Record<string, Canary> {
-  const [{ latest, active, accepted = active, canaries = {} }, { instances, now }] = [
-    input.desired,
-    input.observed,
-  ];
+  const { latest, active, accepted = active, canaries = {} } = input.desired;
+  const { instances, now } = input.observed;
   if (active !== latest || active !== accepted || Object.keys(withoutEnded(canaries)).length > 0) return {};
   const drills = latest.app.services.flatMap(({ name, rollout }) => {
     const request = requestFor(name, input);
@@ -82,7 +80,8 @@ function begunDrill(input: PhaseInput): Record<string, Canary> {
 }
 
 function decide(facts: CanaryFacts, now: number): Verdict {
-  const [{ canary, steps }, verdict] = [facts, verdictOf(facts)];
+  const { canary, steps } = facts;
+  const verdict = verdictOf(facts);
   return canary.isDrill ? drillVerdict(canary, verdict, steps.steps, now) : verdict;
 }
 
@@ -139,10 +138,8 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
     !belongsToRevision(canary, desired.active.templates[name])
   )
     return undefined;
-  const [stable, fresh] = [
-    instancesOf(name, canary, 'stable', input),
-    instancesOf(name, canary, 'canary', input),
-  ];
+  const stable = instancesOf(name, canary, 'stable', input);
+  const fresh = instancesOf(name, canary, 'canary', input);
   const formats = (instances: readonly InstanceObservation[]): number[] =>
     instances.flatMap(({ session }) => session?.answer?.formatVersion ?? []);
   const { structure, lacks = [], backends } = observed.router;

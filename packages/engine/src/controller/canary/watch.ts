@@ -64,7 +64,8 @@ export class CanaryWatch {
 
 /** A smoke request may need the database, or the new version of a service without a canary, unless that has failed. */
 function awaitsOthers(input: PhaseInput): boolean {
-  const [{ active, canaries }, { observed }] = [input.desired, input];
+  const { active, canaries } = input.desired;
+  const { observed } = input;
   if (!hasDatabase(input)) return true;
   if (active === undefined || active.app.smoke.length === 0) return false;
   return listeningServices(active.app).some(({ name }) => {

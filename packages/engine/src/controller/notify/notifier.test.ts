@@ -52,7 +52,10 @@ class World {
     return new Notifier({
       store: {
         load: async () => this.#stored,
-        save: async (text) => void ([this.#stored, this.writes] = [text, this.writes + 1]),
+        save: async (text) => {
+          this.#stored = text;
+          this.writes = this.writes + 1;
+        },
       },
       read: async () => 'http://127.0.0.1/secret',
       call: async (_, message) => {
@@ -152,7 +155,8 @@ test('a volume that moves in a drain is told only if it stays away, and hides no
   const volumes = { lastRound: 0, activeAt: undefined, failure, isReconnecting: true };
   const facts = { now: 1e6, startedAt: 0, archivedUntil: 1e6, hasBase: true, volumes };
   const away = { backup: { to: 's3', ...backupHealth(facts) } };
-  const [drained, failing] = [new World(), new World()];
+  const drained = new World();
+  const failing = new World();
   await drained.pass(300, away);
   assert.deepEqual([drained.story, drained.heartbeats], [[], 5]);
   await drained.pass(310, away);
@@ -267,7 +271,9 @@ test('no message is dropped while the receiver refuses all, and no heartbeat hid
 });
 
 test('a staging copy and a former leader send nothing, and a replica site sends no heartbeat', async () => {
-  const [copy, former, replica] = [new World(), new World(), new World()];
+  const copy = new World();
+  const former = new World();
+  const replica = new World();
   copy.facts = { isCopy: true, test: 'a' };
   former.leads = false;
   for (const world of [copy, former, replica]) {

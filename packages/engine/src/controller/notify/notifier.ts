@@ -162,7 +162,9 @@ export class Notifier {
   /** @returns whether the receiver has accepted the call */
   async #call(key: keyof Notify, settings: Notify, message?: Message): Promise<boolean> {
     const { read, call, mayAct, log, now } = this.#deps;
-    const [source, where, before] = [settings[key], `notify.${key}`, this.#attempts[key]];
+    const source = settings[key];
+    const where = `notify.${key}`;
+    const before = this.#attempts[key];
     if (source === undefined) return false;
     try {
       const url = notifyUrl(await read(source, where), where);
@@ -193,7 +195,9 @@ export class Notifier {
   async #save(state: State): Promise<State> {
     const text = storedText(state);
     if (text !== this.#saved) await this.#deps.store.save(text);
-    [this.#state, this.#saved, this.#storeProblem] = [state, text, undefined];
+    this.#state = state;
+    this.#saved = text;
+    this.#storeProblem = undefined;
     return state;
   }
 }

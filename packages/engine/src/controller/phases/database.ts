@@ -14,7 +14,8 @@ export function planDatabase(input: PhaseInput): PhasePlan<ProcessStep> {
 
 /** This comes first, because a server must find the hold when it starts. */
 function planEventHold({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> | undefined {
-  const [hold, { members = [], events }] = [desiredEventHold(desired), observed.database];
+  const hold = desiredEventHold(desired);
+  const { members = [], events } = observed.database;
   if (members.length === 0 || hold === events?.hold) return undefined;
   const reason = `its events are being ${hold === undefined ? 'resumed' : 'held'}`;
   return { steps: [{ kind: 'hold-events', ...defined({ hold }) }], waiting: [{ part: 'database', reason }] };

@@ -50,12 +50,17 @@ test('whatever the clock does, no tick runs twice and none that has passed stays
   await fc.assert(
     fc.property(jumps, (all) => {
       const tickOf = (time: number): number => Math.floor(time / (5 * MINUTE));
-      let [now, handledUntil, newest] = [NOW, NOW, tickOf(NOW)];
+      let now = NOW;
+      let handledUntil = NOW;
+      let newest = tickOf(NOW);
       for (const jump of all) {
         now += jump;
         const [step] = planJobs(input({ handledUntil }, { now })).steps;
         assert.equal(step?.kind, tickOf(now) > newest ? 'start-job' : undefined);
-        if (step?.kind === 'start-job') [handledUntil, newest] = [step.until, tickOf(now)];
+        if (step?.kind === 'start-job') {
+          handledUntil = step.until;
+          newest = tickOf(now);
+        }
       }
     }),
   );

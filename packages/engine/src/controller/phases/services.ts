@@ -72,7 +72,8 @@ function replacementOf(service: Service): DesiredRollout['replacement'] {
 function planService(service: Service, input: PhaseInput): PhasePlan<InstanceStep> {
   const { active, accepted } = input.desired;
   const { name } = service;
-  const [revision = '', last] = [active?.templates[name], accepted?.templates[name]];
+  const revision = active?.templates[name] ?? '';
+  const last = accepted?.templates[name];
   if (!isReplacedLast(service, input)) return planRevision(service, 'active', revision, input);
   const { steps = [], waiting = [] } =
     last === undefined ? {} : planRevision(service, 'accepted', last, input);

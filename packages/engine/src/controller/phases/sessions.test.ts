@@ -33,7 +33,8 @@ class Place {
   set(ordinal: number, state: InstanceState, run = 1, answers = true): void {
     const id = `login-${ordinal}`;
     const incarnation = `${id}/${run}`;
-    const [url, http] = [`http://${id}:1`, `http://${id}:2`];
+    const url = `http://${id}:1`;
+    const http = `http://${id}:2`;
     const answer = {
       instance: id,
       incarnation,
@@ -147,7 +148,8 @@ test('on a machine the first owner waits a second for one that starts with it, s
 });
 
 test('the first owner does not wait longer, and the backup owner of a dead instance does not wait at all', () => {
-  const [first, later] = [new Place(), settled()];
+  const first = new Place();
+  const later = settled();
   first.now = HANDOFF_PACES.machine.gatherFor;
   for (const place of [first, later]) {
     place.pace = HANDOFF_PACES.machine;

@@ -21,7 +21,8 @@ export function writeHoldOf(facts: Facts): PhaseInput['writeHold'] {
 
 /** Returns what takes the place of the migrations, or undefined if they may run. */
 export function planSiteRole(facts: Facts): PhasePlan<AdmitStep> | undefined {
-  const [{ replicaSite, refused }, { site, problem } = {}] = [facts.desired, facts.observed.backup];
+  const { replicaSite, refused } = facts.desired;
+  const { site, problem } = facts.observed.backup ?? {};
   const role = siteRole(facts);
   if (role === 'replica') return { steps: asReplica(facts.desired, site), waiting: [] };
   if (role !== 'primary') {

@@ -83,7 +83,8 @@ export interface LastPrimary {
 
 /** Reports a failover or a switchover, and updates `last`. */
 export function primaryChanges(last: LastPrimary, database: Status['database'] | undefined): Change[] {
-  const [before, now] = [{ ...last }, primaryOf(database)];
+  const before = { ...last };
+  const now = primaryOf(database);
   if (database === undefined || now === undefined) return [];
   const { failedOverFrom } = database;
   Object.assign(last, { id: now, failedOverFrom });

@@ -135,7 +135,8 @@ function percentilesOf(
 ): Record<keyof Percentiles, number> {
   const growth = (key: string): Histogram =>
     growthOf(before?.histograms?.[key] ?? [], now.histograms?.[key] ?? []);
-  const [stable, canary] = [growth(`${service}:stable`), growth(`${service}:canary`)];
+  const stable = growth(`${service}:stable`);
+  const canary = growth(`${service}:canary`);
   return {
     p50: percentile(stable, 50),
     p95: percentile(stable, 95),

@@ -182,7 +182,8 @@ function continued(
 function begun(last: Canary | undefined, service: Service, release: Release): Canary | undefined {
   const { stable, next, instances, now } = release;
   const before = stable?.app.services.find(({ name }) => name === service.name);
-  const [from = '', revision = ''] = [stable?.templates[service.name], next.templates[service.name]];
+  const from = stable?.templates[service.name] ?? '';
+  const revision = next.templates[service.name] ?? '';
   if (from === revision || !allowsCanary(before, service) || !release.isNewVersion(before, service))
     return undefined;
   const discarded = revisionsOf(last).filter((one) => one !== from && one !== revision);

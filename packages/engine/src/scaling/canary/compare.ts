@@ -68,10 +68,8 @@ export function compareVersions(
 ): Comparison {
   const settled = withHangs(all, now);
   const samples = withoutOutages(settled);
-  const [stable, canary] = [
-    combined(samples.map((one) => one.stable)),
-    combined(samples.map((one) => one.canary)),
-  ];
+  const stable = combined(samples.map((one) => one.stable));
+  const canary = combined(samples.map((one) => one.canary));
   const old = combined([earlier?.traffic ?? NO_TRAFFIC, stable]);
   // In the last step the old version only gets assets and old sessions, which are not comparable.
   const isAlone = share === ALL_USERS;
@@ -195,7 +193,10 @@ function looksWorse(seen: Count, strength: number, usual: Count): boolean {
 
 function sumOf(counts: readonly Count[]): Count {
   const sum = { bad: 0, of: 0 };
-  for (const { bad, of } of counts) [sum.bad, sum.of] = [sum.bad + bad, sum.of + of];
+  for (const { bad, of } of counts) {
+    sum.bad = sum.bad + bad;
+    sum.of = sum.of + of;
+  }
   return sum;
 }
 
@@ -207,7 +208,8 @@ function expectedOf({ bad, of, old }: Omit<Row, 'at'>): number {
 function withoutWorstIncident(rows: readonly Row[], ms: number): Row[] {
   const excess = rows.map((row) => (row.old.of > 0 ? row.bad - expectedOf(row) : row.bad));
   let worst = { from: 0, to: 0, sum: 0 };
-  let [from, sum] = [0, 0];
+  let from = 0;
+  let sum = 0;
   for (const [to, { at }] of rows.entries()) {
     sum += excess[to] ?? 0;
     for (; at - (rows[from]?.at ?? at) >= ms; from += 1) sum -= excess[from] ?? 0;
@@ -219,7 +221,10 @@ function withoutWorstIncident(rows: readonly Row[], ms: number): Row[] {
 /** Returns the exponent of the Chernoff bound on the new version's part of the bad responses, or 0 within the margin. */
 function evidence(strata: readonly Omit<Row, 'at'>[], margin: number): number {
   // The Mantel-Haenszel weight turns the excess into a difference of rates.
-  let [bad, observed, expected, weight] = [0, 0, 0, 0];
+  let bad = 0;
+  let observed = 0;
+  let expected = 0;
+  let weight = 0;
   for (const stratum of strata) {
     bad += stratum.old.bad + stratum.bad;
     observed += stratum.bad;

@@ -102,7 +102,8 @@ export function withHangs(samples: readonly TrafficSample[], now: number): Traff
     });
     return newestFirst.toReversed();
   };
-  const [stable, canary] = [settle('stable'), settle('canary')];
+  const stable = settle('stable');
+  const canary = settle('canary');
   return samples.map((one, at) => ({
     ...one,
     stable: stable[at] ?? NO_TRAFFIC,

@@ -121,7 +121,8 @@ test('a file whose steps cannot work is refused', () => {
 });
 
 test('during maintenance a step neither ends nor fails for its lack of traffic, unless a person promotes it', () => {
-  const [seen, facts] = [{ watchedFor: 600_000 }, { isInMaintenance: true }];
+  const seen = { watchedFor: 600_000 };
+  const facts = { isInMaintenance: true };
   for (const lowTraffic of ['continue', 'abort'] as const)
     assert.match(decided(seen, facts, { lowTraffic }), /^pause: .*maintenance/);
   assert.match(decided(seen, { ...facts, request: { action: 'promote', stage: stageOf(CANARY) } }), /^50: /);

@@ -122,7 +122,8 @@ export function stepLength(share: number, hold: number): number {
 }
 
 function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: CanaryEvidence): Verdict {
-  const [{ share }, { hold, pauseAt }] = [facts.canary, facts.steps];
+  const { share } = facts.canary;
+  const { hold, pauseAt } = facts.steps;
   const isLast = share === ALL_USERS;
   const end = (reason: string): Verdict => endStep(facts, comparison, 'unjudged', reason);
   if (!isLast || watchedFor >= LAST_STEP_MS.least) {
@@ -140,7 +141,8 @@ function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: Cana
 }
 
 function afterHold(facts: CanaryFacts, comparison: Comparison): Verdict {
-  const [{ share }, { pauseAt, lowTraffic }] = [facts.canary, facts.steps];
+  const { share } = facts.canary;
+  const { pauseAt, lowTraffic } = facts.steps;
   const isJudged = comparison.canary.requests >= LEAST_REQUESTS;
   const reason = isJudged
     ? comparison.figures

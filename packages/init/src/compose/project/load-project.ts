@@ -89,11 +89,9 @@ export async function loadProject(source: ProjectSource): Promise<Project | unde
 
 /** Without a file of a usual name, the only other one is meant. */
 async function usualFiles(source: ProjectSource): Promise<readonly string[]> {
-  const [[main], [override], { others = [] }] = [
-    await existing(NAMES, source),
-    await existing(OVERRIDES, source),
-    source,
-  ];
+  const [main] = await existing(NAMES, source);
+  const [override] = await existing(OVERRIDES, source);
+  const { others = [] } = source;
   if (main !== undefined) return [main.name, override?.name ?? []].flat();
   if (others.length < 2) return others;
   const commands = others.map((name) => `\n  export COMPOSE_FILE=${shellWord(name)}`).join('');

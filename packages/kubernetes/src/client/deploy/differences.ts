@@ -34,7 +34,8 @@ export function differences(
 ): Difference[] {
   if (isDeepStrictEqual(before, after)) return [];
   if (!isMap(before) && !isMap(after)) return leaf(before, after, mayShow, path);
-  const [old, now] = [asMap(before), asMap(after)];
+  const old = asMap(before);
+  const now = asMap(after);
   if (old === undefined || now === undefined) return leaf(before, after, mayShow, path);
   const keys = [...new Set([...Object.keys(old), ...Object.keys(now)])].toSorted();
   return keys.flatMap((key) => differences(old[key], now[key], mayShow, [...path, key]));

@@ -26,7 +26,8 @@ export function objectChanges(
   after: unknown,
   rendering: OfflineRenderOptions,
 ): ObjectChange[] {
-  const [old, now] = [objectsOf(before, rendering), objectsOf(after, rendering)];
+  const old = objectsOf(before, rendering);
+  const now = objectsOf(after, rendering);
   const keys = [...new Set([...old.keys(), ...now.keys()])];
   return keys.flatMap((key) => change(old.get(key), now.get(key)) ?? []);
 }

@@ -49,7 +49,8 @@ export async function packServiceFiles(
     return path === undefined ? source : { secret: upload(await readEnvFile(path, where)) };
   };
   const packed = await mapEntries(services, async (service, name) => {
-    const [files, sets] = [valueAt(service, 'files'), valueAt(service, 'envFrom')];
+    const files = valueAt(service, 'files');
+    const sets = valueAt(service, 'envFrom');
     return {
       ...(service as object),
       ...(isMap(files)

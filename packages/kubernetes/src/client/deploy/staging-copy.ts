@@ -6,7 +6,8 @@ import { publicHosts, type App } from '@holdfast/spec';
 
 /** Returns the keys with which `copy` claims an address of `original`. */
 export function sharedAddresses(copy: App, original: App): string[] {
-  const [own, other] = [copy.router, original.router];
+  const own = copy.router;
+  const other = original.router;
   const isTaken = (port: number | undefined): boolean =>
     port !== undefined && [other.nodePort, other.tls?.nodePort].includes(port);
   const sharesHost = hostsServed(copy).some((host) =>

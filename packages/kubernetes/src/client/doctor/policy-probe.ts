@@ -12,7 +12,8 @@ export const OUTCOMES = { enforced: 0, open: 20, unreachable: 21 } as const;
 /** How long each of the two pods may take. */
 export const POD_SECONDS = 90;
 
-const [ALLOWED, DENIED] = [8080, 8081];
+const ALLOWED = 8080;
+const DENIED = 8081;
 const LABELS = { 'app.kubernetes.io/name': 'holdfast-policy-probe' };
 const MEBIBYTE = 1024 ** 2;
 

@@ -4,7 +4,8 @@ import { valueAt } from '@holdfast/base';
 import type { Deployed } from './deployed-images.ts';
 import { pinImages } from './pin-images.ts';
 
-const [A, B] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`];
+const A = `sha256:${'a'.repeat(64)}`;
+const B = `sha256:${'b'.repeat(64)}`;
 const HOLDFAST = `registry.example:5000/holdfast:1@${A}`;
 
 function cluster(live: string, ...pulled: (readonly [image: string, imageID: string])[]): Deployed {

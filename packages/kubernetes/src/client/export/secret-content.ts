@@ -69,11 +69,13 @@ export function refuseSecrets({ spec, mounted, uploads }: ExportContent): void {
 }
 
 function inService(app: string, name: string, service: unknown): string[] {
-  const [where, secret] = [`services.${name}`, `${app}-${name}`];
+  const where = `services.${name}`;
+  const secret = `${app}-${name}`;
   const sets = valueAt(service, 'envFrom');
   return [
     ...(Array.isArray(sets) ? sets : []).flatMap((set, index) => {
-      const [file, own] = [valueAt(set, 'file'), `${secret}-env-${index + 1}`];
+      const file = valueAt(set, 'file');
+      const own = `${secret}-env-${index + 1}`;
       if (typeof file !== 'string') return [];
       const create = `${own} --from-env-file=${shellWord(file)}   # first remove quotes and trailing comments, which kubectl keeps`;
       return [problem(`${where}.envFrom: ${file} is an env file`, create, `{ secret: ${own} }`)];

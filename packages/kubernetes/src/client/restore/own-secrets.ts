@@ -42,7 +42,8 @@ export async function writeGenerated(
   stringData: Readonly<Record<string, string>>,
 ): Promise<void> {
   if (Object.keys(stringData).length === 0) return;
-  const [{ namespace }, name] = [ref, namesOf(ref.name).generated];
+  const { namespace } = ref;
+  const name = namesOf(ref.name).generated;
   await client
     .mergePatch(RESOURCE_TYPES.Secret, { namespace, name }, { stringData })
     .catch((error: unknown) => {

@@ -114,7 +114,8 @@ async function asItIs(
 ): Promise<Prepared | undefined> {
   const live = await findApp(cluster.client, cluster.ref);
   if (live === undefined) {
-    const [{ name, namespace }, flags] = [cluster.ref, targetFlags(target)];
+    const { name, namespace } = cluster.ref;
+    const flags = targetFlags(target);
     throw new UserError(
       `there is no App "${name}" in the namespace "${namespace}". If its volumes are still there: holdfast deploy${flags}\n` +
         `If they are lost too: holdfast restore --from LOCATION --key FILE${flags}`,
@@ -134,7 +135,10 @@ class Restorer {
   readonly #target: Target;
 
   constructor(prepared: Prepared, access: BackupAccess, request: RebuildRequest, target: Target) {
-    [this.#prepared, this.#access, this.#request, this.#target] = [prepared, access, request, target];
+    this.#prepared = prepared;
+    this.#access = access;
+    this.#request = request;
+    this.#target = target;
   }
 
   async restore(

@@ -59,7 +59,8 @@ const isFreed = ({ freed }: TrackedView, { uid }: Endpoint): boolean =>
 
 test('an endpoint that disappears keeps its server for a while, unless it was terminating', () => {
   const memory = new EndpointTracker();
-  const [a, b] = [pod('a'), pod('b', ending)];
+  const a = pod('a');
+  const b = pod('b', ending);
   memory.recall(seen([a, b]), held, 0);
   const kept = memory.recall(seen([]), held, 10);
   assert.deepEqual([names(kept), isFreed(kept, a), isFreed(kept, b)], [['a'], false, true]);
@@ -173,7 +174,8 @@ const letGo = (...pods: readonly Endpoint[]): HaproxyFacts => ({
 
 test('an instance that a peer has released is given up here too', () => {
   const memory = new EndpointTracker();
-  const [a, b] = [pod('a', ending), pod('b', ending)];
+  const a = pod('a', ending);
+  const b = pod('b', ending);
   assert.deepEqual(names(memory.recall(seen([a, b]), held, 0)), ['a', 'b']);
   const after = memory.recall(seen([a, b]), letGo(a), 1);
   assert.deepEqual([names(after), isFreed(after, a)], [['b'], true]);
@@ -192,7 +194,8 @@ test('an instance that a peer released but that never terminates comes back afte
 
 test('only local releases are announced to the peers', () => {
   const memory = new EndpointTracker();
-  const [a, b] = [pod('a', ending), pod('b', ending)];
+  const a = pod('a', ending);
+  const b = pod('b', ending);
   memory.recall(seen([a, b]), held, 0);
   memory.release('login', 'a', 1);
   assert.deepEqual([...memory.recall(seen([a, b]), letGo(b), 2).released], [serverId(a.uid)]);
@@ -210,7 +213,8 @@ test('a release is confirmed before HAProxy has started, for as long as it lasts
 });
 
 test('the users of a version that has failed leave it as soon as the table names another owner', () => {
-  const [old, bad] = [pod('old'), pod('bad')];
+  const old = pod('old');
+  const bad = pod('bad');
   const backends = structure.backends.map((one) => ({
     ...one,
     split: { balanced: ['old'], rejected: ['bad'] },

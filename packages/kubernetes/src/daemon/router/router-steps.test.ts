@@ -108,7 +108,8 @@ test('a terminating stateful instance is added for the sake of its sessions', ()
 });
 
 test('an endpoint that becomes unready keeps its server', () => {
-  const [known, hidden] = [endpoint('a'), endpoint('a', { serving: false })];
+  const known = endpoint('a');
+  const hidden = endpoint('a', { serving: false });
   assert.deepEqual(steps({ endpoints: { web: [hidden] }, servers: { web: [server(known)] } }), []);
 });
 
@@ -121,7 +122,8 @@ test('a terminating stateless instance is drained once, and a stateful one is no
 });
 
 test('requests are aborted when a server is down and its host is unreachable', () => {
-  const [a, b] = [endpoint('a'), endpoint('b', { host: '10.0.0.2' })];
+  const a = endpoint('a');
+  const b = endpoint('b', { host: '10.0.0.2' });
   const after = (silent: string, about: Partial<ObservedServer>): string[] => {
     const web = [a, b].map((each) => ({ ...server(each), up: false, currentSessions: 1, ...about }));
     const place = { endpoints: { web: [a, b] }, servers: { web } };
@@ -217,8 +219,10 @@ test('with handoff there are no stick-table steps, and peers do not matter', () 
 });
 
 test('stick-table entries are ignored before their server is removed, and count again when it is added', () => {
-  const [a, b] = [endpoint('a'), endpoint('b')];
-  const [idA, idB] = [serverId(a.uid), serverId(b.uid)];
+  const a = endpoint('a');
+  const b = endpoint('b');
+  const idA = serverId(a.uid);
+  const idB = serverId(b.uid);
   const place = { endpoints: { login: [b] }, servers: { login: [server(a), server(b)] } };
   assert.deepEqual(planRouter(view(place), running(place)).map(text), [`free ${idA}`, 'remove a']);
   const freed = new Map([['login', new Set([idA])]]);
@@ -250,7 +254,8 @@ test('a new structure or a new peer needs a reload, and a removed peer does not'
 });
 
 test('a pending reload does not hold up the steps that need none', () => {
-  const [a, gone] = [endpoint('a'), endpoint('gone')];
+  const a = endpoint('a');
+  const gone = endpoint('gone');
   const place = { endpoints: { login: [a] }, servers: { login: [server(a), server(gone)] } };
   const id = serverId(gone.uid);
   const freed = new Map([['login', new Set<number>()]]);
@@ -284,7 +289,8 @@ test('server ids are the same on every router and within HAProxy’s range', asy
 });
 
 test('of two instances with the same id, the one that has a server keeps it', () => {
-  const [first, second] = [endpoint('a', { uid: 'same' }), endpoint('b', { uid: 'same' })];
+  const first = endpoint('a', { uid: 'same' });
+  const second = endpoint('b', { uid: 'same' });
   const desired = desiredServers(
     view({ endpoints: { web: [first, second] } }),
     { service: 'web', readyPath: '/' },

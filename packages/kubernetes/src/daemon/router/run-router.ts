@@ -62,10 +62,8 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
   const api = stateApi(asked, traffic, () => routerMetrics(runtimeSocket(settings)), driver);
   const { fetch } = api;
-  const [server, local] = [
-    createAdaptorServer({ fetch }) as Server,
-    createAdaptorServer({ fetch }) as Server,
-  ];
+  const server = createAdaptorServer({ fetch }) as Server;
+  const local = createAdaptorServer({ fetch }) as Server;
   await once(server.listen(PORTS.state, settings.host), 'listening');
   // Commands arrive through a forwarded port, which leads to loopback. Routing does not depend on them.
   await once(local.listen(PORTS.state, '127.0.0.1'), 'listening').catch((error: unknown) =>

@@ -9,8 +9,12 @@ test('agents are looked up often while a connection waits, less often without a 
 });
 
 test('a lookup that fails keeps its last addresses and is logged once, and one that hangs delays no other', async () => {
-  const [seeds, logged, end] = [[] as string[], [] as string[], new AbortController()];
-  let [now, listings, requests] = [0, 0, 0];
+  const seeds = [] as string[];
+  const logged = [] as string[];
+  const end = new AbortController();
+  let now = 0;
+  let listings = 0;
+  let requests = 0;
   const lookups = [
     async () => (listings++ === 0 ? ['10.0.0.1'] : Promise.reject(new Error('no DNS'))),
     () => new Promise<string[]>(() => undefined),

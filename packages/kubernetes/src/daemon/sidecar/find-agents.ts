@@ -57,14 +57,16 @@ export async function keepSeeding(deps: SeedingDependencies, signal: AbortSignal
   const refresh = async (source: (typeof sources)[number]): Promise<void> => {
     source.isRunning = true;
     try {
-      [source.hosts, source.hasFailed] = [await source.find(), false];
+      source.hosts = await source.find();
+      source.hasFailed = false;
       if (!signal.aborted) seed([...new Set(sources.flatMap(({ hosts }) => hosts))]);
     } catch (error) {
       if (!source.hasFailed && !signal.aborted)
         log(`can't look up the database's agents: ${messageOf(error)}`);
       source.hasFailed = true;
     }
-    [source.isRunning, source.endedAt] = [false, clock()];
+    source.isRunning = false;
+    source.endedAt = clock();
   };
   while (!signal.aborted) {
     const now = need();

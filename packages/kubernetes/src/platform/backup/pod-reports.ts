@@ -18,7 +18,8 @@ export class PodReports {
   #hasDatabase = false;
 
   constructor(client: KubeClient, deps: Dependencies) {
-    [this.#client, this.#deps] = [client, deps];
+    this.#client = client;
+    this.#deps = deps;
   }
 
   async report(text: string): Promise<void> {

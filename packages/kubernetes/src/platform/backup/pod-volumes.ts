@@ -47,7 +47,9 @@ export class PodVolumes implements Volumes {
   readonly #ref: { readonly namespace: string; readonly name: string };
 
   constructor(client: KubeClient, settings: BackupSettings, certificate: () => Promise<string | undefined>) {
-    [this.#client, this.#settings, this.#certificate] = [client, settings, certificate];
+    this.#client = client;
+    this.#settings = settings;
+    this.#certificate = certificate;
     this.#ref = { namespace: client.namespace, name: namesOf(settings.app).backup };
   }
 
@@ -85,10 +87,12 @@ export class PodVolumes implements Volumes {
   }
 
   async #request(request: Request, failure: string, signal: AbortSignal): Promise<Granted> {
-    const [key, lost] = [REQUEST_PREFIX + randomUUID(), new AbortController()];
+    const key = REQUEST_PREFIX + randomUUID();
+    const lost = new AbortController();
     const renew = (): Promise<ConfigMap> =>
       this.#write(key, JSON.stringify({ ...request, expires: Date.now() + TIMING.expiry }));
-    let [response, renewal]: [VolumeResponse | undefined, Promise<unknown>] = [undefined, renew()];
+    let response: VolumeResponse | undefined = undefined;
+    let renewal: Promise<unknown> = renew();
     await renewal;
     let checks = 0;
     const check = async (): Promise<void> => {

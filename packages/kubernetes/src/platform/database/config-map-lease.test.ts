@@ -61,7 +61,8 @@ function mapOf(version: number, data: Readonly<Record<string, string>>): ConfigM
 
 test('of two members that change the same lease, one succeeds and the other learns that it failed', async () => {
   const server = new Server();
-  const [one, other] = [server.lease(), server.lease()];
+  const one = server.lease();
+  const other = server.lease();
   const before = await one.read(signal);
   const changes = [
     one.change(before, { primary: 'db-0' }, signal),

@@ -60,7 +60,8 @@ export class DatabaseWrites {
    */
   async replace(next: Manifest, live: KubeObject | undefined): Promise<boolean> {
     if (live === undefined || !needsRecreation(next, live)) return false;
-    const [more, less] = [replicasOf(live), replicasOf(next)];
+    const more = replicasOf(live);
+    const less = replicasOf(next);
     if (more > less) await this.#scaleDown(live, less);
     else await this.#replaceSet(live);
     return true;

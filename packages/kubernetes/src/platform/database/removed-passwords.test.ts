@@ -12,7 +12,8 @@ test('the passwords of an account are deleted once neither the desired nor the a
       services: { web: { image: 'web' } },
       database: { topology: 'single', accounts },
     });
-  const [before, after] = [shop({ analyst: { access: 'read' } }), shop({})];
+  const before = shop({ analyst: { access: 'read' } });
+  const after = shop({});
   const data = { holdfast: 'a', 'holdfast-reader-analyst': 'b', 'before.holdfast-reader-analyst': 'c' };
   const patched = (...apps: (App | undefined)[]): unknown[] =>
     removedPasswordSteps(

@@ -45,7 +45,8 @@ export function observeJobs(
       .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === jobId(name))
       .toSorted((a, b) => createdAt(a) - createdAt(b));
     const open = runs.filter((job) => !isFinished(job));
-    const [requested, running] = [open.find(isRequested), open.find((job) => !isRequested(job))];
+    const requested = open.find(isRequested);
+    const running = open.find((job) => !isRequested(job));
     const results = runs.flatMap((job) => resultOf(job, context.pods) ?? []);
     return {
       name,

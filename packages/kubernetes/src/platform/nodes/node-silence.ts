@@ -34,7 +34,8 @@ export interface ProbeTarget {
 export function probeTargets(pods: readonly Pod[]): ProbeTarget[] {
   return pods.flatMap((pod): ProbeTarget[] => {
     const { metadata, spec, status } = pod;
-    const [node, host] = [spec.nodeName, status?.podIP];
+    const node = spec.nodeName;
+    const host = status?.podIP;
     if (node === undefined || host === undefined || status?.phase !== 'Running') return [];
     const about = { node, host, isTerminating: metadata.deletionTimestamp !== undefined };
     if (metadata.labels?.[SERVICE_LABEL] === undefined)
@@ -75,7 +76,8 @@ export class NodeSilence {
 
   /** Begins a round, and returns what to probe in it. */
   nextRound(targets: readonly ProbeTarget[]): ProbeTarget[] {
-    const [before, hearsMajority] = [this.#nodes, this.#hearsMajority()];
+    const before = this.#nodes;
+    const hearsMajority = this.#hearsMajority();
     this.#nodes = new Map();
     this.#round += 1;
     return [...Map.groupBy(targets, ({ node }) => node)].flatMap(([name, all]) => {

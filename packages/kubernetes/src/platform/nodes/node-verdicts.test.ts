@@ -13,7 +13,8 @@ const SILENT_FROM = 3;
 function verdicts(seconds: number, renewedAt: (second: number) => number | undefined): string[] {
   const heartbeats = new NodeHeartbeats();
   return Array.from({ length: seconds }, (_, second) => {
-    const [renewal, wasSilent] = [renewedAt(second), second >= SILENT_FROM];
+    const renewal = renewedAt(second);
+    const wasSilent = second >= SILENT_FROM;
     const lease = { metadata: { name: 'b' }, spec: { leaseDurationSeconds: 40, renewTime: String(renewal) } };
     if (renewal !== undefined)
       heartbeats.note('b', lease as CoordinationLease, { wasSilent, now: second * 1_000 });

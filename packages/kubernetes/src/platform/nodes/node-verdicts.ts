@@ -63,7 +63,9 @@ export class NodeHeartbeats {
 
   /** @param unanswered for how many ms each node has not answered the probes */
   verdicts(unanswered: ReadonlyMap<string, number>): NodeVerdicts {
-    const [silent, dead, blocked] = [new Map<string, number>(), new Set<string>(), new Set<string>()];
+    const silent = new Map<string, number>();
+    const dead = new Set<string>();
+    const blocked = new Set<string>();
     for (const [node, ms] of unanswered) {
       const { hasContradicted = ms > TIMING.unconfirmed, isOverdue = false } = this.#nodes.get(node) ?? {};
       if (hasContradicted) blocked.add(node);

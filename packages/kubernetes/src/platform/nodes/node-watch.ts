@@ -61,7 +61,8 @@ export class NodeWatch {
     while (!signal.aborted) {
       for (const target of this.#silence.nextRound(probeTargets(pods())))
         probe(target, () => this.#silence.answered(target));
-      const [before, suspected] = [textsOf(this.#verdicts), this.#silence.suspected()];
+      const before = textsOf(this.#verdicts);
+      const suspected = this.#silence.suspected();
       this.#heartbeats.keepOnly(suspected);
       this.#verdicts = this.#heartbeats.verdicts(this.#silence.silent());
       for (const node of suspected.difference(this.#reading).difference(this.#verdicts.blocked))

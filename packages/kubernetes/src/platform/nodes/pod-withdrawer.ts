@@ -72,7 +72,8 @@ export class PodWithdrawer {
   }
 
   async #correctSlices(namespace: string | undefined, withdrawn: readonly Pod[]): Promise<void> {
-    const [{ client, services }, signal] = [this.#context, this.#signal];
+    const { client, services } = this.#context;
+    const signal = this.#signal;
     const { items } = await client.list<EndpointSlice>(RESOURCE_TYPES.EndpointSlice, { namespace }, signal);
     const known = new Set([DNS_SERVICE, ...readyOnlyServices(services())]);
     for (const slice of items) {

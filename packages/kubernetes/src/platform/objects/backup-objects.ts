@@ -92,7 +92,8 @@ export function locationInPod(location: string): string {
 /** Returns no objects for an application without backups. */
 export function backupObjects(input: BackupInput): DesiredObject[] {
   const { app, namespace, owner } = input;
-  const [{ backup, database }, settings] = [app, backupSettings(app)];
+  const { backup, database } = app;
+  const settings = backupSettings(app);
   if (
     backup === undefined ||
     settings === undefined ||

@@ -75,7 +75,8 @@ test('a service that opts out of the database variables gets new pods without th
     const names = env.map(({ name }) => name).filter((name) => /^DATABASE_(URL|HOST)$/.test(name));
     return { names, revision: pods.map((pod) => valueAt(pod, 'metadata', 'annotations')) };
   };
-  const [usual, optedOut] = [rendered({}), rendered({ databaseVariables: 'url' })];
+  const usual = rendered({});
+  const optedOut = rendered({ databaseVariables: 'url' });
   assert.deepEqual(usual.names, ['DATABASE_URL', 'DATABASE_HOST', 'DATABASE_URL', 'DATABASE_HOST']);
   assert.deepEqual(optedOut.names, ['DATABASE_URL', 'DATABASE_URL']);
   assert.notDeepEqual(optedOut.revision, usual.revision);

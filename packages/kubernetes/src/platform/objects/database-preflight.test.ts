@@ -54,7 +54,8 @@ test('a new image gets a preflight', () => {
 });
 
 test('with several servers a new image is compared with every ready one, and more resources need no preflight', () => {
-  const [keys, ready] = [{ topology: 'galera' }, ['shop-database-0', 'shop-database-2']];
+  const keys = { topology: 'galera' };
+  const ready = ['shop-database-0', 'shop-database-2'];
   const job = trialOf(set('holdfast-database:2', '100m', '384Mi'), keys, { ready });
   assert.deepEqual(Object.keys(valueAt(JSON.parse(requestOf(job)), 'agents') as object), ready);
   assert.equal(trialOf(set('holdfast-database:1', '1', '1Gi'), keys, { ready }), undefined);

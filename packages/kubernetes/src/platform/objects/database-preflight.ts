@@ -41,7 +41,8 @@ interface Requests {
 export function replacementOf(database: ManagedDatabase, change: DatabaseChange): Requests | undefined {
   const { desired, live, ready } = change;
   if (database.topology !== 'single' || live === undefined || ready.length === 0) return undefined;
-  const [next, now] = [requestsOf(desired), requestsOf(live)];
+  const next = requestsOf(desired);
+  const now = requestsOf(live);
   const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
   return hasNewImage(change) || more.cpu > 0 || more.memory > 0 ? more : undefined;
 }

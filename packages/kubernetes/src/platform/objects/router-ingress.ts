@@ -70,7 +70,8 @@ function ingress(app: App, about: ManifestMeta): Manifest[] {
   const { ingress: settings } = app.router;
   if (settings === undefined) return [];
   const { router } = namesOf(app.name);
-  const [hosts, secretName] = [hostsWith(settings.host, app), ingressSecret(app)];
+  const hosts = hostsWith(settings.host, app);
+  const secretName = ingressSecret(app);
   const backend = { service: { name: backendService(app), port: { name: 'http' } } };
   const meta = { ...about, ...defined({ annotations: annotationsOf(settings) }) };
   return [

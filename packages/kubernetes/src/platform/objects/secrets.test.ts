@@ -112,7 +112,8 @@ test('existing values are kept and new ones are added', () => {
     { ...FULL, services },
     { secret: stored(first), random: (bytes) => 'n'.repeat(bytes) },
   );
-  const [before, after] = [secretsIn(first), secretsIn(second)];
+  const before = secretsIn(first);
+  const after = secretsIn(second);
   for (const [name, data] of before) assert.deepEqual({ ...after.get(name), ...data }, after.get(name), name);
   assert.equal(after.get('shop-generated')?.['chat.KEY'], 'n'.repeat(16));
   assert.equal(after.get('shop-database')?.['holdfast-service-chat'], 'n'.repeat(24));
@@ -178,7 +179,8 @@ test('until a release is active, the running one keeps its passwords, URL and da
   };
   const desired = prepared(appFromData(next), { secret: stored(manifests) });
   const both = effectiveObjects(desired, active).map(({ manifest }) => manifest);
-  const [before, now] = [secretsIn(manifests), secretsIn(both)];
+  const before = secretsIn(manifests);
+  const now = secretsIn(both);
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));
   const { migrator: _, ...ofServices } = before.get('shop-urls') ?? {};

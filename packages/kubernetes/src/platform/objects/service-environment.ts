@@ -114,7 +114,8 @@ export function containerEnvironment(app: App, service: Service, ipv6?: boolean)
  */
 export function throughSqlProxy(app: App, service: Service, variables: readonly EnvVar[]): EnvVar[] {
   if (!hasSqlProxy(app, service)) return [...variables];
-  const [secret, key] = [namesOf(app.name).urls, accountKey(service)];
+  const secret = namesOf(app.name).urls;
+  const key = accountKey(service);
   const proxied = [
     secretVariable('DATABASE_URL', { secret, key: proxyKey(key) }),
     secretVariable('DATABASE_READ_URL', { secret, key: proxyKey(readKey(key)) }),

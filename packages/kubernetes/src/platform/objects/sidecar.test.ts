@@ -116,7 +116,8 @@ test('primaryWait reaches the sidecar, restarts only services with the proxy, an
     const app = appWith(web, database);
     return [revisionHashes(app, surroundings()), commandSetOf(app, migrationCommand(app) ?? assert.fail())];
   };
-  const [before, after] = [hashesOf({}, {}), hashesOf({}, waits)];
+  const before = hashesOf({}, {});
+  const after = hashesOf({}, waits);
   assert.notDeepEqual(after[0], before[0]);
   assert.equal(after[1], before[1]);
   assert.deepEqual(hashesOf({ databaseProxy: false }, waits), hashesOf({ databaseProxy: false }, {}));

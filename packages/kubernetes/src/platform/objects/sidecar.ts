@@ -150,7 +150,8 @@ const TERMINATION_FILE = `${TERMINATION_MOUNT.mountPath}/begun`;
 
 function drainPart(app: App, service: Service): SidecarPart | undefined {
   if (service.stateful === undefined) return undefined;
-  const [names, { handoff }] = [namesOf(app.name), service.stateful];
+  const names = namesOf(app.name);
+  const { handoff } = service.stateful;
   return {
     env: [
       { name: 'HOLDFAST_SERVICE', value: service.name },

@@ -79,7 +79,8 @@ function sizeProblem(desired: DesiredClaim, spec: ClaimSpec, mayGrow: boolean): 
   const present = quantity(resources?.requests?.storage) ?? most;
   const [key, value] = present < size || desired.most === undefined ? [sizeKey, size] : ['maxStorage', most];
   if (present === value) return undefined;
-  const [asked, has] = [`${at}.${key} is ${binarySize(value)}`, binarySize(present)];
+  const asked = `${at}.${key} is ${binarySize(value)}`;
+  const has = binarySize(present);
   if (present > value) return `${asked}, but the volume has ${has} and never shrinks. Write ${key}: ${has}`;
   if (mayGrow) return undefined;
   return (
@@ -94,10 +95,8 @@ function sizeProblem(desired: DesiredClaim, spec: ClaimSpec, mayGrow: boolean): 
  * refuse one for hours. This is no reason to refuse a deployment, because an expansion that works looks the same for a while.
  */
 export function pendingGrowth({ metadata, spec, status }: PersistentVolumeClaim): string | undefined {
-  const [has, requested] = [
-    quantity(status?.capacity?.storage),
-    quantity(spec?.resources?.requests?.storage),
-  ];
+  const has = quantity(status?.capacity?.storage);
+  const requested = quantity(spec?.resources?.requests?.storage);
   if (has === undefined || requested === undefined || has >= requested) return undefined;
   return (
     `the volume ${metadata.name} has ${binarySize(has)}, and has not grown to ${binarySize(requested)} ` +

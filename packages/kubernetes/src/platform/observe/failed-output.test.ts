@@ -23,14 +23,16 @@ async function shown(output: FailedOutput, raw: () => Promise<unknown>): Promise
 }
 
 test('a cut message gets the first lines of the log, which is read once', async (t) => {
-  const [output, raw] = [new FailedOutput(60_000), t.mock.fn(() => Promise.resolve(LOG))];
+  const output = new FailedOutput(60_000);
+  const raw = t.mock.fn(() => Promise.resolve(LOG));
   assert.match(await shown(output, raw), /^no such column[^]*detail 79$/);
   assert.match(await shown(output, raw), /^no such column/);
   assert.equal(raw.mock.callCount(), 1);
 });
 
 test('a slow log holds up no reconciliation, and is shown once it has arrived', async () => {
-  const [output, log] = [new FailedOutput(0), Promise.withResolvers()];
+  const output = new FailedOutput(0);
+  const log = Promise.withResolvers();
   assert.match(await shown(output, () => log.promise), /^detail 0[^]*detail 79$/);
   log.resolve(LOG);
   await setImmediate();

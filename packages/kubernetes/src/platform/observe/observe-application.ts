@@ -116,7 +116,8 @@ export interface ApplicationInput extends AppRef {
 export async function observeApplication(input: ApplicationInput): Promise<Observation> {
   const { view, namespace, name, active, scale, now } = input;
   const nodes = view.all<Node>('Node');
-  const [silent, zones] = [unreachableNodes(nodes), zonesOf(nodes)];
+  const silent = unreachableNodes(nodes);
+  const zones = zonesOf(nodes);
   const pods = view.of<Pod>('Pod', input);
   const token = view.get<Secret>('Secret', { namespace, name: tokenSecret(name) });
   const probed = input.probes?.of(pods);
@@ -254,7 +255,8 @@ function releasedPart(
   { serving }: ClusterResolvedApp,
   instances: readonly InstanceObservation[],
 ): { part: string; own: InstanceObservation[] } {
-  const [both, own] = [sideBySide(serving, name), instances.filter(({ service }) => service === name)];
+  const both = sideBySide(serving, name);
+  const own = instances.filter(({ service }) => service === name);
   if (both?.runsNew !== true) return { part: name, own };
   return { part: canaryName(name), own: own.filter((one) => sideOf(both, one) === 'new') };
 }

@@ -184,7 +184,8 @@ const TOLERANCE_SECONDS = 5;
  * probe's limit.
  */
 function failedStartupProbe({ exitCode, startedAt, finishedAt }: Termination, start: StartTime): boolean {
-  const [from, to] = [time(startedAt), time(finishedAt)];
+  const from = time(startedAt);
+  const to = time(finishedAt);
   if (from === undefined || to === undefined || !SIGNALLED_EXIT_CODES.has(exitCode)) return false;
   const lived = (to - from) / 1000;
   return lived >= start.seconds - 1 && lived <= start.seconds + start.grace + TOLERANCE_SECONDS;

@@ -30,7 +30,8 @@ test("a refusal is reported in Kubernetes' words, until the workload has created
 });
 
 test('a refusal fails a release only if it lasts, and no terminating pod is about to make room', () => {
-  const [job, terminating] = [refused('Job', []), object('Pod', { deletionTimestamp: at(60) })];
+  const job = refused('Job', []);
+  const terminating = object('Pod', { deletionTimestamp: at(60) });
   assert.deepEqual(
     [
       isRefusedForGood(job, [], 19_000),

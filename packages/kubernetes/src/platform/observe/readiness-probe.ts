@@ -14,7 +14,8 @@ export interface ReadinessProbe {
 /** Returns the probe that a service's running container is failing, or undefined for any other pod. */
 export function failingProbe(pod: Pod): ReadinessProbe | undefined {
   const container = ownContainer(pod);
-  const [request, { timeoutSeconds = 1 }] = [readinessRequest(pod), container?.readinessProbe ?? {}];
+  const request = readinessRequest(pod);
+  const { timeoutSeconds = 1 } = container?.readinessProbe ?? {};
   if (request === undefined || !isUnready(pod, container?.name)) return undefined;
   const host = pod.status?.podIP ?? '';
   return { host, port: mainPortOf(pod), ...request, timeout: timeoutSeconds * 1000 };

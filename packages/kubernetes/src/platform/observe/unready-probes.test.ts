@@ -43,7 +43,8 @@ function pod(ready: boolean): Pod {
 }
 
 test('only unready pods are probed, seldom, and a result is forgotten when the pod recovers', async () => {
-  let [now, sent] = [0, 0];
+  let now = 0;
+  let sent = 0;
   const probes = new UnreadyProbes(
     async () => `answer ${(sent += 1)}`,
     () => now,

@@ -50,10 +50,8 @@ test("only Holdfast's own containers that run but are unready are probed", () =>
 });
 
 test("a pod is named only with the result of the controller's probe", () => {
-  const [unready, ready] = [
-    podOf('Deployment shop-login', {}),
-    podOf('Deployment shop-login', { ready: true }),
-  ];
+  const unready = podOf('Deployment shop-login', {});
+  const ready = podOf('Deployment shop-login', { ready: true });
   const probed = new Map([['pod', 'silent']]);
   assert.deepEqual(unresponsiveContainers([unready], probed), [
     { part: 'pod', component: 'database', reason: 'silent' },

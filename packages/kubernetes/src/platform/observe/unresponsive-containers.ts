@@ -28,10 +28,12 @@ export interface LiveProbe extends ReadinessProbe {
 
 /** Returns the liveness probe of a container of Holdfast that runs but is unready, or undefined for any other pod. */
 export function suspectProbe(pod: Pod): LiveProbe | undefined {
-  const [host, suspect] = [pod.status?.podIP, unreadyOwnContainer(pod)];
+  const host = pod.status?.podIP;
+  const suspect = unreadyOwnContainer(pod);
   if (host === undefined || suspect === undefined || pod.metadata.deletionTimestamp !== undefined)
     return undefined;
-  const [process, port] = [PROCESS_OF[suspect.args?.[0] ?? ''], livePort(suspect)];
+  const process = PROCESS_OF[suspect.args?.[0] ?? ''];
+  const port = livePort(suspect);
   if (process === undefined || port === undefined) return undefined;
   const { title, component } = PROCESSES[process];
   return { host, port, path: LIVE_PATH, headers: {}, timeout: TIMEOUT, title, component };
@@ -60,7 +62,8 @@ export function unresponsiveContainers(
   probed: ReadonlyMap<string, string> | undefined,
 ): UnresponsiveProcess[] {
   return pods.flatMap((pod) => {
-    const [part, reason] = [pod.metadata.name, probed?.get(pod.metadata.name)];
+    const part = pod.metadata.name;
+    const reason = probed?.get(pod.metadata.name);
     const probe = reason === undefined ? undefined : suspectProbe(pod);
     return probe === undefined || reason === undefined ? [] : [{ part, component: probe.component, reason }];
   });

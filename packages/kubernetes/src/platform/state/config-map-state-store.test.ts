@@ -68,7 +68,8 @@ class Desk {
 
 test('saved state is loaded by the next reconciliation as the same application', async () => {
   const desk = new Desk();
-  const [one, two] = [appFromData(spec(1)), appFromData(spec(2))];
+  const one = appFromData(spec(1));
+  const two = appFromData(spec(2));
   assert.deepEqual(await desk.load(app(1)), { scale: {}, restarts: {} });
   assert.deepEqual((await desk.save(app(1), 'active')).active, one);
   await desk.save(app(1), 'accepted');

@@ -14,7 +14,10 @@ function app(spec: object, annotations: Record<string, string>): AppObject {
 /** Returns the objects that are written for an App. */
 async function written(object: AppObject): Promise<AppObject[]> {
   const writes: AppObject[] = [];
-  const note = (next: AppObject): Promise<AppObject> => Promise.resolve((writes.push(next), next));
+  const note = (next: AppObject): Promise<AppObject> => {
+    writes.push(next);
+    return Promise.resolve(next);
+  };
   const client = {
     replace: note,
     mergePatch: (_type: unknown, _ref: unknown, patch: AppObject) => note(patch),

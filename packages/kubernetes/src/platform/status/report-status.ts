@@ -82,7 +82,8 @@ function dated(condition: NewCondition, before: readonly Condition[], now: numbe
 
 /** Compares in both directions, because a removed condition or instance is also a change. */
 function isSame(next: object, before: object | undefined): boolean {
-  const [status, live] = [withoutCounts(next, before), withoutCounts(before, before)];
+  const status = withoutCounts(next, before);
+  const live = withoutCounts(before, before);
   if (JSON.stringify(status) === JSON.stringify(live ?? {})) return true;
   return differenceOf(status, live) === undefined && differenceOf(live, status) === undefined;
 }

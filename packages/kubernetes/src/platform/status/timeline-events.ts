@@ -22,7 +22,8 @@ export function timelineEvents(
   now: Partial<Status> = {},
   last: LastPrimary = {},
 ): AppEvent[] {
-  const [was, is] = [before.services ?? [], now.services ?? []];
+  const was = before.services ?? [];
+  const is = now.services ?? [];
   const as = (about: Omit<AppEvent, 'note'>, changes: readonly Change[]): AppEvent[] =>
     changes.map(({ part, text }) => ({ ...about, note: `${part}: ${text}` }));
   last.id = primaryOf(before.database) ?? last.id;
@@ -76,7 +77,8 @@ const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly
 export function timelineOf(events: readonly StoredEvent[], now: number): TimelineEvent[] {
   return events
     .flatMap(({ eventTime, reason = '', note = '' }): TimelineEvent[] => {
-      const [known, at] = [REASONS.get(reason), Date.parse(eventTime ?? '')];
+      const known = REASONS.get(reason);
+      const at = Date.parse(eventTime ?? '');
       if (known === undefined || !(at > now - HISTORY_SPAN)) return [];
       if (known.part !== undefined) return [{ at, kind: known.kind, part: known.part, text: note }];
       const [part = '', ...text] = note.split(': ');

@@ -36,7 +36,8 @@ function folders(t: TestContext): Folders {
   const root = mkdtempSync(join(tmpdir(), 'fill-'));
   t.after(() => rmSync(root, { recursive: true }));
   chmodSync(root, 0o755);
-  const [image, volume] = [join(root, 'image'), join(root, 'volume')];
+  const image = join(root, 'image');
+  const volume = join(root, 'volume');
   write(image, ...FILES);
   mkdirSync(join(volume, 'lost+found'), { recursive: true });
   return { image, volume };
@@ -106,7 +107,8 @@ test("root keeps the owners, and the kubelet's group on the volume itself", asRo
   chownSync(own.volume, 0, 10_001);
   chmodSync(own.volume, 0o2775);
   await fill(own);
-  const [root, file] = [statSync(own.volume), statSync(join(own.volume, 'index.html'))];
+  const root = statSync(own.volume);
+  const file = statSync(join(own.volume, 'index.html'));
   assert.deepEqual(
     [root.uid, root.gid, root.mode & 0o7777, file.uid, file.gid],
     [33, 10_001, 0o2775, 33, 33],

@@ -55,7 +55,8 @@ export class ControllerPod {
   /** SIGTERM. The next process is in another pod. */
   evict(): void {
     const { time } = this.#around;
-    const [process, reported] = [this.#process, this.#reported];
+    const process = this.#process;
+    const reported = this.#reported;
     time.after(0, () => reported.abort(new Error('asked to end')), process);
     time.after(GRACE, () => this.kill(process), time.world);
   }
@@ -78,9 +79,11 @@ export class ControllerPod {
   #start(): void {
     const { time, random } = this.#around;
     this.#replaced += Number(this.#reported.signal.aborted);
-    const [process, reported] = [new SimulatedProcess(), new AbortController()];
+    const process = new SimulatedProcess();
+    const reported = new AbortController();
     process.uptime = random.next() * UPTIME;
-    [this.#process, this.#reported] = [process, reported];
+    this.#process = process;
+    this.#reported = reported;
     time
       .as(process, () => runOperator(this.#parts(process), reported.signal))
       .catch((cause: unknown) => {

@@ -121,7 +121,8 @@ class Story implements ProcessStory {
   }
 
   #harm(): void {
-    const [random, cluster] = [this.#random, this.cluster];
+    const random = this.#random;
+    const cluster = this.cluster;
     // The leader is picked more often, because its faults matter most.
     const leader = this.#pods.filter(({ identity }) => identity === this.#holder());
     const pod = random.pick([...this.#pods, ...leader]);

@@ -30,7 +30,8 @@ export async function notingCommandEnd(
     const [[row]] = await connection.query<RowDataPacket[]>('SELECT @@gtid_binlog_pos AS gtid');
     return sequenceOf(String(row?.['gtid']));
   };
-  const [known = NOT_ENDED, before] = [await readCommandEnd(state), await position()];
+  const known = (await readCommandEnd(state)) ?? NOT_ENDED;
+  const before = await position();
   await writeCommandEnd(state, NOT_ENDED);
   await run();
   const after = await position().catch(() => NOT_ENDED);

@@ -91,7 +91,8 @@ function staysBehind({ former, place }: Move): boolean {
  * a crash.
  */
 async function copyLease(lease: Move): Promise<void> {
-  const [{ former, place }, copy] = [lease, copyOf(lease)];
+  const { former, place } = lease;
+  const copy = copyOf(lease);
   rmSync(copy, { recursive: true, force: true });
   makeFolder(copy);
   for (const name of await readdir(former))

@@ -21,7 +21,10 @@ async function requestedSwitchover(t: TestContext, lease: LeaseChange): Promise<
   const hurry = new AbortController();
   // No agent responds here, so the wait is ended after its first round.
   const read = t.mock.method(FileLeaseStore.prototype, 'read');
-  read.mock.mockImplementationOnce(() => (hurry.abort(), store.read()), 1);
+  read.mock.mockImplementationOnce(() => {
+    hurry.abort();
+    return store.read();
+  }, 1);
   const members = new MachineMembers({ table, state, searchPath: '' }, () => undefined, hurry.signal);
   await assert.rejects(
     members.leaveToFirst(hurry.signal, (work) => work()),

@@ -122,7 +122,8 @@ export class MachineSqlProxy {
   /** Lets the sessions leave their servers, and has them wait during the work. A proxy that does not respond holds nothing up. */
   async whileDrained(work: () => Promise<void>): Promise<void> {
     if (!this.#deps.table.isRunning(SQL_PROXY)) return work();
-    const [over, drained] = [new AbortController(), new AbortController()];
+    const over = new AbortController();
+    const drained = new AbortController();
     const onDrained = (): void => drained.abort();
     sqlProxyControl(this.#deps.state, this.#signal).drain(onDrained, over.signal).catch(onDrained);
     await sleep(DRAIN_TIMEOUT, drained.signal);

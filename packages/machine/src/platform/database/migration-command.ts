@@ -58,10 +58,8 @@ export async function migrationCommand(
     INSTANCE: MIGRATIONS,
   });
   // The proxy's address is left out of the hash, so that the command does not run again for it.
-  const [env, direct] = [
-    await environment(endpoints),
-    await environment({ ...endpoints, sqlProxy: undefined }),
-  ];
+  const env = await environment(endpoints);
+  const direct = await environment({ ...endpoints, sqlProxy: undefined });
   const entries = Object.entries(direct).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const id = shortDigest(
     JSON.stringify([run, entries, ...(service.workingDir === undefined ? [] : [service.workingDir])]),
@@ -163,7 +161,8 @@ async function supervise(
   let reportAt = 0;
   while (table.isRunning(MIGRATIONS) && !signal.aborted) {
     const { startedAt = 0, identity } = table.get(MIGRATIONS) ?? {};
-    const [elapsed, limit = Infinity] = [Date.now() - startedAt, timeout()];
+    const elapsed = Date.now() - startedAt;
+    const limit = timeout() ?? Infinity;
     if (elapsed > limit) {
       // The reason replaces the exit code, which may be 0 after SIGTERM.
       await table.update(MIGRATIONS, { stopReason: `stopped after ${duration(limit)} (migrations.timeout)` });

@@ -91,7 +91,8 @@ export class MachineInstances {
       ...defined({ isTcp, stopSignal }),
     };
     const setting = instanceSetting(active, record, this.#place);
-    const [output, last] = [logFile(state.logs, id), this.#table.get(id)];
+    const output = logFile(state.logs, id);
+    const last = this.#table.get(id);
     const outputFrom =
       (last !== undefined && last.failures > 0 ? last.outputFrom : undefined) ?? (await sizeOf(output));
     await this.#table.start(
@@ -185,7 +186,8 @@ export class MachineInstances {
   #health(record: ProcessRecord): HealthWatch['report'] | undefined {
     const active = this.#services.get(record.service ?? '');
     if (record.exitedAt !== undefined || active === undefined) return undefined;
-    const [{ name }, health] = [active.service, healthOf(record, active)];
+    const { name } = active.service;
+    const health = healthOf(record, active);
     const isProbed = canProbe(record, health);
     const known = this.#watches.get(record.id);
     if (known?.mark === record.mark && known.watch instanceof HealthWatch === isProbed) {

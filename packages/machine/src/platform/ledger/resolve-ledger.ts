@@ -64,7 +64,8 @@ export async function resolveLedger(
 /** Returns undefined if the application has never had a ledger. */
 export async function storedLedgerUrls(state: StateFolder, port: number): Promise<LedgerUrls | undefined> {
   const files = ledgerFiles(state);
-  const [token, seed] = [await readIfThere(files.token), await readIfThere(files.seed)];
+  const token = await readIfThere(files.token);
+  const seed = await readIfThere(files.seed);
   return token === undefined || seed === undefined ? undefined : ledgerUrls(port, { token, seed });
 }
 

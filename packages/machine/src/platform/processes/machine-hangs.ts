@@ -44,7 +44,10 @@ export class MachineHangs {
     onChange: () => void,
     timing: HangTiming = HANG_TIMING,
   ) {
-    [this.#table, this.#probes, this.#onChange, this.#timing] = [table, probes, onChange, timing];
+    this.#table = table;
+    this.#probes = probes;
+    this.#onChange = onChange;
+    this.#timing = timing;
   }
 
   /** Nothing is watched before this call, so that a dry run kills nothing. */
@@ -82,7 +85,8 @@ export class MachineHangs {
   }
 
   #follow(record: ProcessRecord): void {
-    const [name, pid] = [processNameOf(record), record.identity?.pid];
+    const name = processNameOf(record);
+    const pid = record.identity?.pid;
     if (name === undefined || pid === undefined) return;
     if (this.#watches.has(record.mark) || !this.#isRunning(record)) return;
     const watch: Watch = { record, name, over: new AbortController(), ofChildren: [] };
@@ -105,7 +109,8 @@ export class MachineHangs {
     const read = WITH_WORKERS.includes(name) ? threadsWithChildren : threadsOf;
     const cause = await untilHung({ probe, onSilence, threads: () => read(pid) }, over.signal, this.#timing);
     if (cause === undefined || over.signal.aborted || !this.#isRunning(record)) return;
-    [watch.reason, watch.isKilled] = [killedText(title, cause), true];
+    watch.reason = killedText(title, cause);
+    watch.isKilled = true;
     // The record is changed in memory at once, and a disk that hangs must not hold up the kill.
     void this.#table.update(record.id, { stopReason: 'killed because it hung' });
     this.#table.signal(record.id, 'SIGKILL');

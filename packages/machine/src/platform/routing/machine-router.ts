@@ -362,11 +362,9 @@ export class MachineRouter {
   }
 
   #spec(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): RouterSpec {
-    const [runtime, peer, next] = [
-      routerSocket(this.#deps.state),
-      this.#socket('peer'),
-      this.#socket('next'),
-    ];
+    const runtime = routerSocket(this.#deps.state);
+    const peer = this.#socket('peer');
+    const next = this.#socket('next');
     return { ...routerSpec(prepared, instances, { runtime, peer, next }), hidesFiles: true };
   }
 

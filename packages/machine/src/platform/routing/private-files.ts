@@ -46,7 +46,8 @@ async function replacePatterns(socket: RuntimeSocket, patterns: readonly string[
 
 /** Writes the patterns that HAProxy starts from, and returns them. It forgets the files that have been deleted. */
 export async function writePrivatePaths(state: StateFolder, added?: PrivateFile): Promise<string[]> {
-  const [appFolder, notes] = [dirname(state.root), join(state.root, 'private-files')];
+  const appFolder = dirname(state.root);
+  const notes = join(state.root, 'private-files');
   const files: PrivateFile[] = [];
   for (const name of (await readdir(notes).catch(unlessMissing)) ?? []) {
     const text = name.endsWith('.json') ? await readIfThere(join(notes, name)) : undefined;

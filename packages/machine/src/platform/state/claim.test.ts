@@ -96,7 +96,8 @@ test('a folder that was moved keeps its processes, also when a copy takes its pl
 
 test('sockets in a short folder follow an application that is moved', async (t) => {
   const { parent, state } = await running(t);
-  const [before, after] = [join(parent, 'short-1'), join(parent, 'short-2')];
+  const before = join(parent, 'short-1');
+  const after = join(parent, 'short-2');
   await mkdir(before);
   await writeFile(join(before, 'router.sock'), 'it');
   await claimStateFolder({ ...state, sockets: before });

@@ -77,7 +77,8 @@ function checkEdits(item: Item, report: Report): Edit[] {
 /** MariaDB allows neither NULL nor NOT NULL on a generated column. */
 function generatedEdits(item: Item, report: Report): Edit[] {
   const clause = find(item, /(?<= AS \( \) .*)(?:NOT )?NULL/);
-  const [name, last] = [item[0], item.at(-1)];
+  const name = item[0];
+  const last = item.at(-1);
   if (clause.length < 2 || name === undefined || last === undefined) return removing(clause);
   const column = quotedName(name.value);
   const canEndInCheck = find(item.slice(1), /CHECK|REFERENCES|FIRST|AFTER/).length === 0;

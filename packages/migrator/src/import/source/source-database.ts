@@ -197,7 +197,8 @@ export class SourceDatabase implements Disposable {
   async *#table(table: CopiedTable): AsyncGenerator<string, void> {
     await this.#bytes.run('SET character_set_results = binary');
     yield await this.#definition('TABLE', table.name);
-    const [head, write] = [toBytes(insertHead(table)), rowWriter(table)];
+    const head = toBytes(insertHead(table));
+    const write = rowWriter(table);
     let sql = '';
     for await (const row of streamRows(this.#source.connection, selectRows(table))) {
       const values = write(row);

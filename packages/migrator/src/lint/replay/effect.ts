@@ -95,7 +95,8 @@ export function describeEffects(before: string | undefined, after: string | unde
   ];
   const isAlike = before !== undefined && after !== undefined && was[0] === is[0] && was[1] === is[1];
   if (!isAlike) return `writes ${after ?? 'nothing'} instead of ${before ?? 'nothing'}`;
-  const [old, present] = [valuesOf(was), valuesOf(is)];
+  const old = valuesOf(was);
+  const present = valuesOf(is);
   const columns = [...new Set([...old.keys(), ...present.keys()])];
   const changed = columns.filter((column) => old.get(column) !== present.get(column));
   const texts = changed.map(

@@ -29,7 +29,8 @@ function wrote(cells: TextRow, affected = 1): StatementSuccess {
 const difference = (...seen: Parameters<typeof differences>): BehaviorChange | undefined =>
   differences(...seen)[0];
 
-const [a, b] = [{ name: 'a' }, { name: 'b' }];
+const a = { name: 'a' };
+const b = { name: 'b' };
 
 test('additional columns are tolerated, and so is a different order without ORDER BY', () => {
   assert.equal(difference(compared, read([a, b]), read([b, a])), undefined);

@@ -151,7 +151,8 @@ function rowDifference(
     const all = rows.map((row) => JSON.stringify(columns.map((name) => row[name] ?? null)));
     return isOrdered ? all : all.toSorted();
   };
-  const [old, present] = [texts(was), texts(is)];
+  const old = texts(was);
+  const present = texts(is);
   if (old.length === present.length && old.every((row, index) => row === present[index])) return undefined;
   return {
     detail: describeRows(old, present),

@@ -9,7 +9,9 @@ const change = (action: 'insert' | 'update' | 'delete', table = 't'): WriteEffec
   key: {},
   cells: {},
 });
-const [added, changed, removed] = [change('insert'), change('update'), change('delete')];
+const added = change('insert');
+const changed = change('update');
+const removed = change('delete');
 
 test('different rows are tolerated if a migration only inserts', () => {
   assert.equal(isExcused(rowChangesOf([added, added], []), []), true);

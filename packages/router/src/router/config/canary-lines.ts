@@ -69,9 +69,13 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
   const isDue = isLastStep ? 'TRUE' : `{ var(txn.key),xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
   const choose = `  http-request set-var(txn.canary) rand(${Math.max(1, instances.length)}) if`;
   const cookie = `holdfast.${service}.version`;
-  const [oldPage, newPage, newData] = ['old', `${token(id, 'canary')}.page`, id];
+  const oldPage = 'old';
+  const newPage = `${token(id, 'canary')}.page`;
+  const newData = id;
   const has = (...values: readonly string[]): string => `{ req.cook(${cookie}) -m str ${values.join(' ')} }`;
-  const [page, asset, moved] = [isSet('page'), isSet('asset'), has(newPage, newData)];
+  const page = isSet('page');
+  const asset = isSet('asset');
+  const moved = has(newPage, newData);
   const header = userHeader === undefined ? undefined : `req.fhdr(${token(userHeader, 'header')})`;
   const unnamed = header === undefined ? '' : ` !{ ${header} -m found }`;
   // The next worker sets the cookies of a request that is forwarded to it.
@@ -109,7 +113,8 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
  */
 function unknownAssetLines(share: number, choose: string): string[] {
   if (share === 0) return [];
-  const [marker, unknown] = ['holdfast-version=new', `${isSet('asset')} !${isSet('key')}`];
+  const marker = 'holdfast-version=new';
+  const unknown = `${isSet('asset')} !${isSet('key')}`;
   const isRetry = `{ query -m end ${marker} }`;
   return [
     // The group without a key must only have requests that are divided at random.

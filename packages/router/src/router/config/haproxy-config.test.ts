@@ -251,7 +251,8 @@ test('more routes, hosts and redirects change only the map, and a single route n
     const redirects = hosts.map((host) => ({ path: `/${host}`, to: `https://${host}`, status: 301 }));
     return haproxyConfig({ ...spec, routes, redirects });
   };
-  const [few, many] = [configOf(1), configOf(100)];
+  const few = configOf(1);
+  const many = configOf(100);
   const mapName = /\w+\.routes/g;
   assert.notEqual(many, few);
   assert.equal(many.replaceAll(mapName, ''), few.replaceAll(mapName, ''));

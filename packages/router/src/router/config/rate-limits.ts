@@ -68,7 +68,8 @@ function ordered({ rateLimits = [] }: RouterSpec): RateLimit[] {
 
 /** A request for the router itself can reach a host's routes, so that host's limits apply to it too. */
 function limitLines({ host, path, requests, per, except = [] }: RateLimit, index: number): string[] {
-  const [table, acl] = [`${RATE_TABLE_PREFIX}${index}`, `rate_${index}`];
+  const table = `${RATE_TABLE_PREFIX}${index}`;
+  const acl = `rate_${index}`;
   const isFirst = `!{ var(${LIMIT}) -m found } ${acl}`;
   const isChosen = host === undefined ? isFirst : `${isFirst} ${isHost(host)} || ${isFirst} ${IS_OWN_HOST}`;
   const exempt = except.length === 0 ? '' : ` !${acl}_exempt`;

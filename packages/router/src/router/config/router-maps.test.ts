@@ -56,12 +56,12 @@ const tables = fc
 test('a base map and its delta together give the owners of their table', async () => {
   await fc.assert(
     fc.property(tables, tables, fc.array(fc.nat(SLOTS - 1), { minLength: 50 }), (before, after, some) => {
-      const [base, next] = [
-        { ...before, epoch: 4 },
-        { ...after, epoch: 7 },
-      ];
-      const [map, changes] = [ownerMap(base), changesMap(base, next)];
-      const [inMap, inChanges] = [lookUp(map), lookUp(changes)];
+      const base = { ...before, epoch: 4 };
+      const next = { ...after, epoch: 7 };
+      const map = ownerMap(base);
+      const changes = changesMap(base, next);
+      const inMap = lookUp(map);
+      const inChanges = lookUp(changes);
       for (const slot of [...Array(41).keys(), SLOTS - 1, ...some]) {
         assert.equal(inMap(slot), ownerOfSlot(base, slot), `slot ${slot} of the map`);
         assert.equal(inChanges(slot) ?? inMap(slot) ?? '-', ownerOfSlot(next, slot) ?? '-', `slot ${slot}`);

@@ -70,7 +70,8 @@ async function stage(files: ContextFolder, to: string): Promise<void> {
   await chmod(to, 0o755);
   for await (const { path, entry } of contextEntries(files)) {
     if (entry.name === '.git' || path === '.dockerignore') continue;
-    const [source, target] = [join(files.context, path), join(to, path)];
+    const source = join(files.context, path);
+    const target = join(to, path);
     await mkdir(entry.isDirectory() ? target : dirname(target), { recursive: true });
     if (entry.isDirectory()) await chmod(target, (await stat(source)).mode | 0o700);
     else if (entry.isFile() || entry.isSymbolicLink()) await cp(source, target, { verbatimSymlinks: true });

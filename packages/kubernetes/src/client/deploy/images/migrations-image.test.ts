@@ -73,7 +73,8 @@ test("the image has files that anyone may read, and neither Flyway's password no
 });
 
 test('the tag follows the names, the contents and the platform, and not the order', () => {
-  const [a, b] = [Buffer.from('a'), Buffer.from('b')];
+  const a = Buffer.from('a');
+  const b = Buffer.from('b');
   const tag = (files: Record<string, Buffer>, platform = 'linux/amd64'): string =>
     migrationsImage('shop', files, platform, {}).tag;
   assert.equal(tag({ a, b }), tag({ b, a }));

@@ -79,7 +79,8 @@ async function askHelper(helper: string, host: string, env: Environment): Promis
   running.child.stdin?.on('error', () => undefined).end(host === 'docker.io' ? DOCKER_HUB : host);
   try {
     const response: unknown = JSON.parse((await running).stdout);
-    const [username, password] = [valueAt(response, 'Username'), valueAt(response, 'Secret')];
+    const username = valueAt(response, 'Username');
+    const password = valueAt(response, 'Secret');
     if (typeof username !== 'string' || typeof password !== 'string' || password === '') return undefined;
     return { username: username === '<token>' ? TOKEN_USER : username, password };
   } catch (error) {
