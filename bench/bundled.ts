@@ -1,5 +1,4 @@
-/** Loaded before the benchmarks, so that they measure the bundle that users install, and not the TypeScript sources. */
-import { join } from 'node:path';
+/** Loaded before the benchmarks, so that they measure the program as users install it. */
 import { compile } from '../test/runner/compiled.ts';
 
-process.env['HOLDFAST_TEST_COMPILED'] = await compile(join(import.meta.dirname, '..'));
+process.env['HOLDFAST_TEST_COMPILED'] = await compile();

@@ -20,7 +20,10 @@ export const handoff: Bench = {
     const found: Measurement[] = [];
     for (const users of USERS) {
       progress(`${users} users log in`);
-      await using scene = await HandoffScene.start({ users, service: fixture('session/fixtures/notes') });
+      await using scene = await HandoffScene.start({
+        users,
+        service: fixture('sessions/test/fixtures/notes'),
+      });
       const timed = CHANGES.map((change) => ({ ...change, rounds: new Array<TimedChange>() }));
       for (let round = 1; round <= ROUNDS; round += 1) {
         progress(`round ${round} of ${ROUNDS}`);

@@ -1,5 +1,5 @@
 /** Finds what tests would download. The runner fetches it beforehand, because the sandboxes have no network. */
-import { withImports } from './gate/inputs.ts';
+import { testCodeOf } from './test-code.ts';
 
 export interface Downloads {
   /** The arguments of `cachedProgram`. */
@@ -9,7 +9,7 @@ export interface Downloads {
 }
 
 export function downloadsOf(files: readonly string[], read: (file: string) => string): Downloads {
-  const code = [...withImports(files, read, 'test/')].map(read).join('\n');
+  const code = testCodeOf(files, read).text;
   const programs = [...code.matchAll(/cachedProgram\('([\w.-]+)'\)/g)].map(([, name = '']) => name);
   // A cluster fetches this one itself, but compiling it would starve the tests beside it.
   if (files.some((file) => /kubernetes\/(network-policies|drills|cloud-)/.test(file)))

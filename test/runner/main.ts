@@ -1,10 +1,10 @@
 /**
- * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the npm packages are installed. It installs
+ * Runs test files: `node test/runner/main.ts [PACKAGE-OR-PART-OF-A-PATH...]`, once the npm packages are installed. It installs
  * Debian's programs before any test runs. The linter and the unit tests run first, and a failure there stops the run.
  * Then every other file runs in its own sandbox, with the cluster tests in parallel. With HOLDFAST_NO_SKIPS, a skipped
  * test is a failure.
  */
-import { root } from '../../scripts/set-up.js';
+import { updateBundle } from '../../scripts/update-bundle.ts';
 import { lint, together } from './jobs.ts';
 import { summary, withoutSkips, type Outcome } from './outcome.ts';
 import { installFor, prepare } from './prepare.ts';
@@ -16,24 +16,27 @@ import { matching, needOf, testFiles } from './test-files.ts';
 const COMPUTING = 2;
 
 const started = performance.now();
-const mode = process.env['HOLDFAST_SOAK'] === undefined ? 'test' : 'soak';
+const mode = 'test';
 const parts = process.argv.slice(2);
-const files = matching(testFiles(root, mode === 'soak'), parts);
+const files = matching(testFiles(false), parts);
 const outcomes: Outcome[] = [];
 
 if (files.length > 0) await untilInterrupted(runAll);
 else {
-  process.stderr.write(`no test file has ${parts.join(' or ')} in its path\n`);
+  process.stderr.write(
+    `${parts.join(' or ')} is no package, and no part of a test file's path. Long tests run with: npm run soak\n`,
+  );
   process.exitCode = 2;
 }
 
 async function runAll(signal: AbortSignal): Promise<void> {
   installFor(files);
+  updateBundle();
   const computing = files.filter((file) => needOf(file) === 'packages');
   const checks = [...(parts.length === 0 ? [lint] : []), ...together(computing, COMPUTING)];
   await runJobs(checks, { least: checks.length }, { mode, envOf: () => ({}), signal, report });
   if (outcomes.every(({ isGreen }) => isGreen)) {
-    const env = await prepare(files, mode === 'soak', signal);
+    const env = await prepare(files, false, signal);
     const others = files.filter((file) => needOf(file) !== 'packages');
     await runFiles(others, { mode, envOf: () => env, signal, report });
   }

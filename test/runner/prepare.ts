@@ -1,6 +1,7 @@
 /** Installs, downloads and compiles what test files need, before the first of them starts. */
 import { join } from 'node:path';
-import { installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
+import { ROOT } from '../../scripts/packages.ts';
+import { installPrograms, installWordpress, run } from '../../scripts/set-up.ts';
 import { fetchDrivers } from '../../e2e/machine/drivers/drivers.ts';
 import { clientTestProgram } from '@holdfast/sql-proxy/testing/client-test-program';
 import { fetchPrograms } from '../cluster/programs.ts';
@@ -31,10 +32,10 @@ export async function prepare(
   const need = needOfAll(files);
   if (need === 'packages') return {};
   const { programs, calls } = downloadsFor(files);
-  if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
+  if (need !== 'programs') run(join(ROOT, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
-    compile(root),
-    makeServerData(root, signal),
+    compile(),
+    makeServerData(ROOT, signal),
     calls('secondMariadb') && secondMariadb(),
     (calls('newerMariadb') || files.includes('packages/router/test/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
@@ -47,5 +48,5 @@ export async function prepare(
 }
 
 function downloadsFor(files: readonly string[]): Downloads {
-  return downloadsOf(files, (file) => textOf(join(root, file)));
+  return downloadsOf(files, (file) => textOf(join(ROOT, file)));
 }

@@ -3,42 +3,40 @@
  * docs/internals/guarantees.md says truly where each of them runs.
  */
 import assert from 'node:assert/strict';
-import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { isTestFile } from './test-files.ts';
+import { isInGate } from './gate/select.ts';
+import { isTestFile, needOf, testFiles } from './test-files.ts';
 
 const page = readFileSync('docs/internals/guarantees.md', 'utf8');
-/** Tests are named like `machine/kill` or `src/controller/reconcile`. */
+/** Tests are named like `machine/test/kill` or `e2e/machine/site/faults.soak`. */
 const namesIn = (text: string): string[] =>
-  [...text.matchAll(/`([a-z-]+\/[a-z0-9/.-]+)`/g)].map(([, name = '']) => name);
+  [...text.matchAll(/`([a-z][a-z0-9-]*\/[a-z0-9/.-]+)`/g)].map(([, name = '']) => name);
 const named = new Set(namesIn(page));
-const found = readdirSync('test', { recursive: true, encoding: 'utf8' })
-  .filter((file) => isTestFile(file, true))
-  .map((file) => file.replace(/(\.test)?\.ts$/, ''));
 
-test('every test is listed with its guarantee', () => {
-  const missing = found.filter(
-    (name) => !named.has(name) && !named.has(`test/${name}`) && !name.startsWith('runner/'),
-  );
+test('every test against servers is listed with its guarantee', () => {
+  const listed = new Set([...named].flatMap(filesOf));
+  const missing = testFiles(true).filter((file) => needOf(file) !== 'packages' && !listed.has(file));
   assert.deepEqual(missing, []);
 });
 
 test('every listed test exists', () => {
-  const isThere = (name: string): boolean =>
-    found.includes(name) || existsSync(`${name}.test.ts`) || existsSync(name);
-  assert.deepEqual(
-    [...named].filter((name) => !isThere(name)),
-    [],
-  );
+  const missing = [...named].filter((name) => filesOf(name).length === 0 && !existsSync(pathOf(name)));
+  assert.deepEqual(missing, []);
 });
 
 const HEADER = ['Guarantee', '`npm test`', 'Also in the soak'];
 /** The introduction must have this sentence exactly when it is true. */
 const ONLY_IN_SOAK = 'A guarantee whose `npm test` column is empty is checked only in the soak.';
 
+function pathOf(name: string): string {
+  return /^(e2e|test|examples|docs|bench)\//.test(name) ? name : `packages/${name}`;
+}
+
 /** Returns the test files that a name stands for. It may be that of a folder. */
 function filesOf(name: string): string[] {
-  const path = /^(src|test)\//.test(name) ? name : `test/${name}`;
+  const path = pathOf(name);
   const file = path.endsWith('.soak') ? `${path}.ts` : `${path}.test.ts`;
   return existsSync(file) ? [file] : globSync(`${path}/**/*.test.ts`);
 }
@@ -54,7 +52,7 @@ function mistakesOfRow(cells: readonly string[]): string[] {
   const [, short = [], long = []] = cells.map(namesIn);
   const runsInShort = (file: string): boolean => isTestFile(file, false);
   return [
-    ...(short.length + long.length === 0 ? ['it names no test'] : []),
+    ...([...short, ...long].flatMap(filesOf).some(isInGate) ? [] : ['it names no test of the gate']),
     ...short
       .filter((name) => !filesOf(name).some(runsInShort))
       .map((name) => `npm test does not run ${name}`),
@@ -88,13 +86,14 @@ test('each guarantee names its tests in the column of the run that has them', ()
 });
 
 test('a missing column, a test in the wrong column and a false introduction are caught', () => {
-  const short = '`runner/lanes`';
-  const long = '`cluster/cluster.soak`';
+  const short = '`test/runner/lanes`';
+  const long = '`e2e/machine/site/faults.soak`';
   for (const [markdown, mistake] of [
     [`| A | ${short} |`, /has 2 columns/],
     [`| A | ${long} | |`, /npm test does not run/],
     [`| A | ${short} | ${short} |`, /has no long tests/],
     ['| A | by hand | |', /names no test/],
+    ['| A | | `init/test/differential.soak` |', /names no test of the gate/],
     [`| A | | ${long} |`, /must say/],
     [`${ONLY_IN_SOAK}\n| A | ${short} | ${long} |`, /must not say/],
   ] as const)
@@ -102,10 +101,10 @@ test('a missing column, a test in the wrong column and a false introduction are 
 });
 
 test('a test that another page names exists', () => {
-  const pages = globSync(['*.md', 'docs/**/*.md', 'test/cluster/*.md']);
+  const pages = globSync(['*.md', 'docs/**/*.md', 'test/cluster/*.md', '{packages,e2e}/*/{,docs/}*.md']);
   const wrong = pages.flatMap((file) =>
-    [...readFileSync(file, 'utf8').matchAll(/`([a-z-]+\/[\w/.-]+\.(?:test|soak)\.ts)`/g)]
-      .filter(([, name = '']) => !existsSync(name))
+    [...readFileSync(file, 'utf8').matchAll(/`([\w-]+\/[\w/.-]+\.(?:test|soak)\.ts)`/g)]
+      .filter(([, name = '']) => !existsSync(name) && !existsSync(join(dirname(file), name)))
       .map(([, name]) => `${file}: ${name}`),
   );
   assert.deepEqual(wrong, []);

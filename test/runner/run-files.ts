@@ -1,7 +1,8 @@
 /** Runs the test files that need servers or a cluster, from one queue for each of the two, longest first. */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { environment, root } from '../../scripts/set-up.js';
+import { ROOT } from '../../scripts/packages.ts';
+import { environment } from '../../scripts/set-up.ts';
 import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
 import { alone, here } from './jobs.ts';
@@ -29,7 +30,7 @@ const LANES: Readonly<Record<Mode, Lanes>> = {
   soak: { least: CPUS, most: 2 * CPUS, untilRoom: untilIdle },
 };
 /** A shared compile cache halves the start time of every process. */
-const NODE_COMPILE_CACHE = join(root, 'node_modules', '.cache', 'compiled-tests');
+const NODE_COMPILE_CACHE = join(ROOT, 'node_modules', '.cache', 'compiled-tests');
 
 export async function runFiles(files: readonly string[], run: Run): Promise<void> {
   const ordered = inStartOrder(files, estimator(resultsIn(recordsFile()), run.mode));
@@ -50,7 +51,7 @@ export async function runFiles(files: readonly string[], run: Run): Promise<void
   await Promise.all([onMachine(ordered, beside, run), cluster]);
 }
 
-export async function runOneByOne(files: readonly string[], run: Run): Promise<void> {
+async function runOneByOne(files: readonly string[], run: Run): Promise<void> {
   await onMachine(files, { least: 1 }, run);
   await onClusters(files, 1, run);
 }

@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { EXCLUSIVE, inStartOrder, isTestFile, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
-test('a partial path selects a file, also as a shell completes it', () => {
-  const files = [
-    'packages/spec/src/parse.test.ts',
-    'test/migration/lease.test.ts',
-    'packages/migrator/test/run.test.ts',
-  ];
-  assert.deepEqual(matching(files, ['lease']), ['test/migration/lease.test.ts']);
-  assert.deepEqual(matching(files, ['./src/app/parse.test.ts', 'app/']), ['packages/spec/src/parse.test.ts']);
+test('a package, or a partial path as a shell completes it, selects files', () => {
+  const parse = 'packages/spec/src/parse.test.ts';
+  const kill = 'packages/machine/test/kill.test.ts';
+  const files = [parse, kill, 'e2e/machine/life-cycle/life.test.ts'];
+  assert.deepEqual(matching(files, ['machine']), [kill]);
+  assert.deepEqual(matching(files, ['kill']), [kill]);
+  assert.deepEqual(matching(files, [`./${parse}`, 'spec/']), [parse]);
   assert.deepEqual(matching(files, ['nothing']), []);
   assert.deepEqual(matching(files, []), files);
 });
@@ -28,16 +26,15 @@ test('only the prerequisites that the files need are prepared', () => {
   );
 });
 
-test('soak files run only in the soak, and the files of packages are ignored', () => {
+test('soak files run only in the soak', () => {
   assert.equal(isTestFile('e2e/machine/handoff/drill.soak.ts', false), false);
   assert.equal(isTestFile('e2e/machine/handoff/drill.soak.ts', true), true);
-  assert.equal(isTestFile('e2e/machine/handoff/handoff.soak.ts', true), true);
-  assert.equal(isTestFile('examples/community/node_modules/a/a.test.ts', true), false);
+  assert.equal(isTestFile('packages/router/test/hash.test.ts', true), true);
   assert.equal(isTestFile('e2e/machine/handoff/notes-app.ts', true), false);
 });
 
 test('each file that is to run alone exists', () => {
-  const files = testFiles(join(import.meta.dirname, '../..'), true);
+  const files = testFiles(true);
   assert.deepEqual(
     EXCLUSIVE.filter((file) => !files.includes(file)),
     [],
@@ -45,7 +42,7 @@ test('each file that is to run alone exists', () => {
 });
 
 test('files without polling start first, and otherwise the longest', () => {
-  const files = ['test/migration/2', 'test/migration/1', 'test/routing/9', 'test/machine/5'];
+  const files = ['packages/migrator/2', 'packages/migrator/1', 'packages/router/9', 'e2e/machine/5'];
   assert.deepEqual(
     inStartOrder(files.toReversed(), (file) => Number(file.at(-1))),
     files,

@@ -1,22 +1,20 @@
 /** Finds and filters test files, and says what each needs. Paths are relative to the repository. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
+import { ROOT, WORKSPACES } from '../../scripts/packages.ts';
 
 /** The prerequisites of a file, in increasing order. Each includes those before it. */
 export const NEEDS = ['packages', 'programs', 'helm', 'cluster'] as const;
 export type Need = (typeof NEEDS)[number];
 
-const FOLDERS: readonly (readonly [folder: string, need: Need])[] = [
-  ['e2e/kubernetes/', 'cluster'],
-  ['test/cluster/', 'cluster'],
-  ['packages/kubernetes/test/charts/', 'helm'],
-  ['test/runner/', 'packages'],
-  ['test/', 'programs'],
+const FOLDERS: readonly (readonly [folder: RegExp, need: Need])[] = [
+  [/^(e2e\/kubernetes|test\/cluster)\//, 'cluster'],
+  [/^packages\/kubernetes\/test\/(charts|api-server)\//, 'helm'],
+  [/^(e2e|packages\/[^/]+\/test)\//, 'programs'],
 ];
 
-/** Tests beside the sources, those of the examples and of the runner only compute, or write a file. */
+/** Tests beside the sources, and those of the examples and the repository, only compute or write a file. */
 export function needOf(file: string): Need {
-  return FOLDERS.find(([folder]) => file.startsWith(folder))?.[1] ?? 'packages';
+  return FOLDERS.find(([folder]) => folder.test(file))?.[1] ?? 'packages';
 }
 
 /** Returns the prerequisite that covers all of these files. */
@@ -24,27 +22,29 @@ export function needOfAll(files: readonly string[]): Need {
   return NEEDS.findLast((need) => files.some((file) => needOf(file) === need)) ?? 'packages';
 }
 
-/** Whether a file holds tests; those that only the soak runs are called `x.soak.ts`. */
+/** Returns whether a file holds tests. Those that only the gate runs are called `x.soak.ts`. */
 export function isTestFile(file: string, isSoak: boolean): boolean {
-  const isOwn = !/(^|\/)(node_modules|\.holdfast|dist)\//.test(file);
-  return isOwn && (isSoak ? /\.(test|soak)\.ts$/ : /\.test\.ts$/).test(file);
+  return (isSoak ? /\.(test|soak)\.ts$/ : /\.test\.ts$/).test(file);
 }
 
-export function testFiles(root: string, isSoak: boolean): string[] {
-  return ['src', 'examples', 'test']
-    .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) =>
-        join(folder, file),
-      ),
-    )
+export function testFiles(isSoak: boolean): string[] {
+  const exclude = ['**/node_modules/**'];
+  return globSync('{packages,e2e,examples,test,bench}/**/*.ts', { cwd: ROOT, exclude })
     .filter((file) => isTestFile(file, isSoak))
     .toSorted();
 }
 
-/** Returns the files whose path contains one of the parts, in the order of the parts, or all files when none is given. */
-export function matching(files: readonly string[], parts: readonly string[]): string[] {
-  const of = (part: string): string[] => files.filter((file) => file.includes(part.replace(/^\.\//, '')));
-  return [...new Set(parts.length === 0 ? files : parts.flatMap(of))];
+/**
+ * Returns the files that the names select, in the order of the names, or all files when there is none.
+ * @param names each is a package, such as `router`, or else a part of a path
+ */
+export function matching(files: readonly string[], names: readonly string[]): string[] {
+  const selectedBy = (name: string): string[] => {
+    const isPackage = WORKSPACES.some(({ folder }) => folder === `packages/${name}`);
+    const part = isPackage ? `packages/${name}/` : name.replace(/^\.\//, '');
+    return files.filter((file) => file.includes(part));
+  };
+  return [...new Set(names.length === 0 ? files : names.flatMap(selectedBy))];
 }
 
 /**
@@ -67,7 +67,7 @@ export const EXCLUSIVE: readonly string[] = [
 ];
 
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */
-const WITHOUT_POLLING = /\/(simulation|charts|migration|kubernetes-api)\//;
+const WITHOUT_POLLING = /\/(simulation|charts|migrator|kube|fake-api)\//;
 
 /** The longest files go first, so that none is left to run alone at the end. Those that poll least precede them, to run beside the cluster. */
 export function inStartOrder(files: readonly string[], secondsOf: (file: string) => number): string[] {

@@ -12,7 +12,7 @@ test('incidents on a machine are handled from the dashboard', async (t) => {
     topology: 'replication',
     s3,
     web: { run: 'node server.cjs' },
-    notes: { run: `node ${fixture('session/fixtures/notes')}` },
+    notes: { run: `node ${fixture('sessions/test/fixtures/notes')}` },
     driver: createRequire(import.meta.url).resolve('mysql2/promise'),
     router: { port: 0 },
   });

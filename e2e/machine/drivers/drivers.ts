@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { installDrivers } from '../../../scripts/set-up.js';
+import { installDrivers } from '../../../scripts/set-up.ts';
 
 const PROGRAMS = join(import.meta.dirname, 'programs');
 const run = promisify(execFile);

@@ -35,7 +35,7 @@ function file({ handoff = true, service = 'notes', env = {} }: SceneOptions): st
   return `name: notes
 services:
   notes:
-    run: ${JSON.stringify(`node ${fixture(`session/fixtures/${service}`)}`)}
+    run: ${JSON.stringify(`node ${fixture(`sessions/test/fixtures/${service}`)}`)}
     env: ${JSON.stringify(Object.fromEntries(values))}
     health: { ready: /ready }
     stateful: { key: { header: x-user }, handoff: ${handoff}, drain: 30s }

@@ -1,13 +1,13 @@
-/**
- * Locates Holdfast's own files. The bundle is two folders below the package's root, as this file is, so other modules
- * must ask here.
- */
+/** Locates Holdfast's own files. Other modules ask here, because their own location differs in the bundle. */
 import { getCompileCacheDir } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+/** The program runs in `dist/program/`. Tests import this file itself, which is one folder deeper. */
+const UP = import.meta.filename.endsWith('.ts') ? '../../..' : '../..';
+
 /** The folder of the checkout or the installed package. */
-export const PACKAGE_FOLDER: string = fileURLToPath(new URL('../../..', import.meta.url));
+export const PACKAGE_FOLDER: string = fileURLToPath(new URL(UP, import.meta.url));
 
 export const ownProgram: string = join(PACKAGE_FOLDER, 'bin/holdfast.js');
 

@@ -70,7 +70,7 @@ export async function databaseUrl(options: UrlOptions, context: CommandContext):
 
 /** Prints a URL on 127.0.0.1 that leads to the database, and keeps it working until the command is interrupted. */
 export async function databaseTunnel(options: TunnelOptions, context: CommandContext): Promise<number> {
-  const { openTunnel } = await import('@holdfast/client/database');
+  const { openTunnel } = await import('./lazy/tunnel.ts');
   await using tunnel = await openTunnel(targetOf(options, context), options);
   if (options.json === true) printJson(context, { url: tunnel.url });
   else print(context, tunnel.url);

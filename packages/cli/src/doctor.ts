@@ -21,7 +21,7 @@ export async function doctor(options: DoctorOptions, context: CommandContext): P
 }
 
 async function production(options: CommonOptions, context: CommandContext): Promise<number> {
-  const { productionReport } = await import('@holdfast/client/operations');
+  const { productionReport } = await import('./lazy/production-report.ts');
   const target = targetOf(options, context);
   const { findings, add } = await productionReport(target);
   const file = ['holdfast.yaml', ...(target.values ?? [])].join(' or ');

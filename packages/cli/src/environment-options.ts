@@ -22,7 +22,7 @@ export async function optionsOf(command: Command, cwd: string): Promise<CommonOp
       throw new UserError('--values applies to a cluster; add --context NAME or --environment NAME');
     return options;
   }
-  const { findEnvironment } = await import('@holdfast/spec/parse');
+  const { findEnvironment } = await import('./lazy/environments.ts');
   const { values = [], ...place } = await findEnvironment(name, options.app, cwd);
   const given = Object.entries(options).filter(([key]) => command.getOptionValueSource(key) === 'cli');
   return {

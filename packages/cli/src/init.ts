@@ -73,7 +73,7 @@ async function inspectOptions(
 ): Promise<InspectOptions> {
   const isOffline = offline || !['', '0'].includes(env['HOLDFAST_OFFLINE'] ?? '');
   if (isOffline) return { shell: env };
-  const { imageLookup } = await import('@holdfast/kubernetes/deploy');
+  const { imageLookup } = await import('./lazy/image-lookup.ts');
   return { shell: env, lookUpImage: imageLookup({ env, interrupted }) };
 }
 

@@ -57,7 +57,8 @@ async function report(error: unknown, options: CommonOptions & { into?: string }
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USER;
   // Advice after a failed `restore --into` must not act on the original.
   const target = { ...options, namespace: options.into ?? options.namespace };
-  const flags = target.context === undefined ? '' : (await import('@holdfast/client')).targetFlags(target);
+  const flags =
+    target.context === undefined ? '' : (await import('./lazy/target-flags.ts')).targetFlags(target);
   const text = withTargetFlags(withCauses(error), flags);
   const kind = error instanceof UserError ? 'user' : 'operation';
   process.stderr.write(`holdfast: ${text}\n`);

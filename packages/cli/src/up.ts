@@ -40,7 +40,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
   if (options.dryRun === true) return showPlan(call);
   if (options.detach === true) return detached(call);
   // The controller is two thirds of all modules, so `--detach` does not load it in this process as well.
-  const { runApplication } = await withSmallHeap(import('@holdfast/machine/daemons'));
+  const { runApplication } = await withSmallHeap(import('./lazy/running-application.ts'));
   const running = await runApplication(local.setup, { hasNewCode: options.restart === true });
   return running === undefined ? applyToRunning(call) : foreground(running, call);
 }
@@ -81,7 +81,7 @@ async function foreground(running: RunningApplication, call: UpCall): Promise<nu
   await running.end((text) => print(context, text, 'stderr'), context.hurried);
   const exit = await running.ended;
   if (exit.kind === 'removed')
-    throw (await import('@holdfast/machine/daemons')).removedError(local.setup.folder);
+    throw (await import('./lazy/running-application.ts')).removedError(local.setup.folder);
   if (exit.kind !== 'moved') return 0;
   print(context, `The application continues in ${exit.folder}.`, 'stderr');
   return up({ ...options, app: join(exit.folder, basename(local.setup.file)) }, context);

@@ -16,6 +16,6 @@ export { initialDataAdvice } from '../src/initial-data-advice.ts';
 export { listen, type Relay } from '../src/local-port.ts';
 export { inTimeOrder, timedByText, WITH_CONTROLLER } from '../src/log-order.ts';
 export type { OneOffCommand } from '../src/one-off-command.ts';
-export type { PlatformAccess, Platforms } from '../src/platform-access.ts';
+export type { PlatformAccess, Platforms } from '../src/app-client.ts';
 export { backupWarnings, describeProblems, targetFlags } from '../src/problems.ts';
 export { requireVolume, type VolumeCommand } from '../src/volumes/volume-command.ts';

@@ -27,7 +27,7 @@ export {
   secretEntries,
   secretsOfFile,
   secretValue,
-  type SecretStore,
 } from '../src/secrets/secrets.ts';
 export { usersCutOff } from '../src/users-cut-off.ts';
 export { exportVolume, importVolume } from '../src/volumes/transfer.ts';
+export type { SecretStore } from '../src/secrets/secret-store.ts';

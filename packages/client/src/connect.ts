@@ -1,6 +1,5 @@
 /** The only place that asks which platform a target is on. */
-import type { AppClient, LedgerAccess, Target } from './app-client.ts';
-import type { PlatformAccess } from './platform-access.ts';
+import type { AppClient, LedgerAccess, PlatformAccess, Target } from './app-client.ts';
 
 /** Runs the branch for the target's platform. Code that must go below `AppClient`, such as fault injection, uses it. */
 export function onPlatform<Result>(

@@ -1,13 +1,11 @@
-/** The page's files. A package has them prebuilt, and a checkout builds them when the dashboard starts. */
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { buildAssets, type Assets } from './build-assets.ts';
+import { join } from 'node:path';
+import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 
+/** The text of each of the page's files, by its name. */
+export type Assets = Readonly<Record<string, string>>;
+
+/** Reads the page as `scripts/bundle-page.ts` has built it. */
 export async function loadAssets(): Promise<Assets> {
-  const sources = fileURLToPath(new URL('page', import.meta.url));
-  if (!existsSync(sources))
-    return JSON.parse(await readFile(new URL('assets.json', import.meta.url), 'utf8')) as Assets;
-  const { build, stop } = await import('esbuild');
-  return buildAssets(sources, build).finally(() => void stop());
+  return JSON.parse(await readFile(join(PACKAGE_FOLDER, 'dist/dashboard.json'), 'utf8')) as Assets;
 }

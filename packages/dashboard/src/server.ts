@@ -8,8 +8,7 @@ import { getMimeType } from 'hono/utils/mime';
 import * as z from 'zod';
 import { errorCode, messageOf, UserError } from '@holdfast/base';
 import { Application, type ApplicationOptions } from './application.ts';
-import { loadAssets } from './assets.ts';
-import type { Assets } from './build-assets.ts';
+import { loadAssets, type Assets } from './assets.ts';
 import { Guard } from './guard.ts';
 
 const WHOLE_NUMBER = 'Enter the number of instances as a whole number, 0 or more.';

@@ -1,2 +1,1 @@
 /** Internals that tests, benchmarks and scripts outside this package use. The product never imports them. */
-export { buildAssets } from '../src/build-assets.ts';

@@ -8,3 +8,4 @@ export {
   type ProxyStart,
   type ProxyTarget,
 } from '../src/platform/database/sql-proxy-control.ts';
+export { stateFolder } from '../src/platform/state/state-folder.ts';

@@ -59,7 +59,7 @@ soak(
 );
 
 soak('sessions move to an instance of the previous release and back, under load', async (t) => {
-  const notes = 'packages/sessions/test/fixtures/notes.ts';
+  const notes = 'test/session/fixtures/notes.ts';
   await using released = await checkOut(PREVIOUS, ['src', 'package.json', notes]);
   if (released === undefined) return t.skip(`this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
   await using cluster = await TestCluster.start(IDS.slice(0, 2));

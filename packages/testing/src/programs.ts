@@ -1,6 +1,6 @@
 /**
- * The programs that tests start: Holdfast and the fixture services. A run of several files bundles them once
- * (test/runner/compiled.ts). Otherwise they run from source, which takes twice as long to start.
+ * The programs that tests start: Holdfast and the fixture services. The runner bundles the services once
+ * (test/runner/compiled.ts). Without it they run from source, which takes twice as long to start.
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,9 +11,9 @@ const compiled = process.env['HOLDFAST_TEST_COMPILED'];
 /** `bin/holdfast.js`. */
 export const program: string = join(compiled ?? repository, 'bin/holdfast.js');
 
-/** A service of `packages/testing/fixtures` or `packages/sessions/test/fixtures`, by its path in `test` without an ending. */
+/** A service of `testing/fixtures` or `sessions/test/fixtures`, by its path in `packages` without an ending. */
 export function fixture(name: string): string {
   return compiled === undefined
-    ? join(repository, 'test', `${name}.ts`)
-    : join(compiled, 'test', `${name}.js`);
+    ? join(repository, 'packages', `${name}.ts`)
+    : join(compiled, 'packages', `${name}.js`);
 }

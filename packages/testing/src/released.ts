@@ -1,6 +1,5 @@
 /** The previous release of Holdfast, from the history of this clone, and copies of this one. */
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,7 +48,7 @@ export interface ProgramCopy extends CheckedOut {
 export async function copyOfProgram(): Promise<ProgramCopy> {
   const root = join(program, '../..');
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-copy-'));
-  for (const path of ['bin', 'package.json', existsSync(join(root, 'src')) ? 'src' : 'dist'])
+  for (const path of ['bin', 'package.json', 'dist'])
     await cp(join(root, path), join(folder, path), { recursive: true });
   await symlink(join(repository, 'node_modules'), join(folder, 'node_modules'));
   const manifest = join(folder, 'package.json');

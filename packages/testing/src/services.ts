@@ -3,7 +3,7 @@ import { fixture } from './programs.ts';
 
 /** The shell's command for a program of `packages/testing/fixtures`. */
 function command(name: string): string {
-  return [process.execPath, fixture(`fixtures/${name}`)].map(quoted).join(' ');
+  return [process.execPath, fixture(`testing/fixtures/${name}`)].map(quoted).join(' ');
 }
 
 /** A word for the shell. */

@@ -1,20 +1,17 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { downloadsOf, type Downloads } from '../downloads.ts';
 import { estimator, record, resultsIn, textOf } from '../records.ts';
 import { matching, testFiles } from '../test-files.ts';
 import { inputsOf } from './inputs.ts';
-import { isInGate, touchedBy, withinBudget } from './select.ts';
 import { filesIn, git, treeOf } from './source.ts';
+import { verdictOf } from './verdict.ts';
 
 const texts = new Map<string, string>();
 const read = (file: string) => texts.get(file) ?? texts.set(file, textOf(file)).get(file) ?? '';
-const [gate = [], nightly = []] = [false, true].map((isNightly) =>
-  testFiles('.', true).filter((file) => isInGate(file, isNightly, read)),
-);
 
 function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'gate-'));
@@ -22,61 +19,53 @@ function folder(t: TestContext): string {
   return path;
 }
 
-test('the night has every long test, and the gate repeats nothing of npm test', () => {
-  const soaks = globSync('test/**/*.soak.ts');
-  assert.deepEqual(
-    [...soaks, ...gate].filter((file) => !nightly.includes(file)),
-    [],
-  );
-  assert.ok(
-    nightly.includes('packages/migrator/test/kill.test.ts') &&
-      !gate.includes('packages/migrator/test/kill.test.ts'),
-  );
-  assert.ok(!nightly.includes('packages/machine/test/apply.test.ts'));
-});
-
 test('the manual names only long tests that exist', () => {
-  const pages = globSync(['*.md', 'docs/**/*.md']).map(textOf).join('\n');
+  const pages = globSync(['*.md', 'docs/**/*.md', '{packages,e2e}/*/{,docs/}*.md']).map(textOf).join('\n');
   const named = [...pages.matchAll(/npm run soak -- ([a-z][\w/.-]*)/g)].map(([, pattern = '']) => pattern);
   assert.ok(named.length > 0);
   assert.deepEqual(
-    named.filter((pattern) => matching(nightly, [pattern]).length === 0),
+    named.filter((pattern) => matching(testFiles(true), [pattern]).length === 0),
     [],
   );
 });
 
-test('a result depends on the code that the test exercises, and not on docs or other tests', () => {
+test('a result depends on the packages that the test uses, and not on docs or other tests', () => {
+  const tests: Record<string, string> = {
+    'packages/ledger/test/library.soak.ts': "import '../src/guard.ts';",
+    'e2e/machine/machine.soak.ts': "import '@holdfast/testing/programs';",
+    'e2e/kubernetes/cluster.soak.ts': "import '../../test/cluster/images.ts'; read('README.md');",
+  };
   const files = {
-    'packages/base/src/files.ts': 'machine cluster',
-    'packages/machine/src/platform/successor.ts': 'machine',
-    'src/daemon/operator/a.ts': 'cluster',
+    'packages/base/src/files.ts': 'library machine cluster',
+    'packages/mariadb/src/accounts.ts': 'library machine cluster',
+    'package-lock.json': 'library machine cluster',
+    'packages/router/src/explain.ts': 'machine cluster',
+    'packages/cli/src/completion.ts': 'machine cluster',
+    'packages/kubernetes/src/daemon/operator/main.ts': 'cluster',
     'charts/app/values.yaml': 'cluster',
     'test/cluster/lib/node.sh': 'cluster',
-    'packages/testing/src/installed-mariadb.ts': 'machine',
-    'packages/testing/fixtures/counter.ts': 'machine cluster',
+    'packages/testing/fixtures/counter.ts': 'machine',
     'README.md': 'cluster',
-    'src/dashboard/page/a.tsx': '',
-    'src/base/files.test.ts': '',
-    'packages/machine/test/kill.test.ts': '',
+    'packages/base/src/files.test.ts': '',
+    'packages/ledger/test/ledger.test.ts': '',
     'CHANGELOG.md': '',
-    'docs/guides/routes.md': '',
   };
-  const fake = (file: string) => (file === 'test/kubernetes/a.soak.ts' ? "read('README.md')" : read(file));
-  const machine = inputsOf('e2e/machine/operations/mariadb-upgrade.soak.ts', read);
-  const cluster = inputsOf('test/kubernetes/a.soak.ts', fake);
+  const inputs = Object.keys(tests).map((name) => ({
+    name: basename(name, '.soak.ts'),
+    has: inputsOf(name, (file) => tests[file] ?? read(file)),
+  }));
   for (const [file, expected] of Object.entries(files)) {
-    const found = [machine(file) && 'machine', cluster(file) && 'cluster'];
-    assert.equal(found.filter(Boolean).join(' '), expected, file);
+    const touched = inputs.filter(({ has }) => has(file)).map(({ name }) => name);
+    assert.equal(touched.join(' '), expected, file);
   }
 });
 
-test('a change selects the tests about it first, and a budget leaves out the rest', () => {
-  assert.deepEqual(touchedBy(['CHANGELOG.md'], gate, read), []);
-  assert.match(touchedBy(['packages/mariadb-ha/src/galera/turn.ts'], gate, read)[0] ?? '', /galera/);
-  assert.match(touchedBy(['packages/ledger/src/guard.ts'], gate, read)[0] ?? '', /ledger/);
-  const own = 'e2e/machine/site/faults.soak.ts';
-  assert.equal(touchedBy(['packages/ledger/src/guard.ts', own], gate, read)[0], own);
-  assert.deepEqual(withinBudget(['5', '6', '4', '2'], 10, Number), ['5', '4']);
+test('a file that passes only when it is repeated has not passed', () => {
+  const of = (...runs: boolean[]): string => verdictOf(runs.map((isGreen) => ({ isGreen })));
+  assert.deepEqual(
+    [of(), of(true), of(false), of(false, true), of(true, false)],
+    ['not run', 'passed', 'failed', 'flaky', 'flaky'],
+  );
 });
 
 test('the source changes with uncommitted and new files, but not with a commit or an ignored file', (t) => {
@@ -113,8 +102,8 @@ test("a file's last green run gives its duration, also after an interrupted writ
 });
 
 test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {
-  const of = (file: string): Downloads => downloadsOf([`test/${file}`], textOf);
-  assert.ok(of('database/settings-catalog.soak.ts').calls('newerMariadb'));
-  assert.ok(!of('migration/second-series.soak.ts').calls('newerMariadb'));
-  assert.deepEqual(of('life-cycle/life.test.ts').programs, ['versitygw']);
+  const of = (file: string): Downloads => downloadsOf([file], textOf);
+  assert.ok(of('packages/mariadb-ha/test/settings-catalog.soak.ts').calls('newerMariadb'));
+  assert.ok(!of('packages/migrator/test/second-series.soak.ts').calls('newerMariadb'));
+  assert.deepEqual(of('e2e/machine/life-cycle/life.test.ts').programs, ['versitygw']);
 });

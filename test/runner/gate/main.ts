@@ -1,21 +1,23 @@
-/** The release gate: runs the long test files that have not passed on the code that they exercise. */
+/** The release gate: runs the test files that have not passed on the code that they exercise. */
 import { hash, randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { root } from '../../../scripts/set-up.js';
+import { ROOT } from '../../../scripts/packages.ts';
+import { updateBundle } from '../../../scripts/update-bundle.ts';
 import { summary, withoutSkips, type Outcome } from '../outcome.ts';
 import { installFor, prepare } from '../prepare.ts';
 import { estimator, record, recordsFile, resultsIn, saveDurations, textOf, type Result } from '../records.ts';
-import { runFiles, runOneByOne, untilInterrupted, type Run } from '../run-files.ts';
+import { runFiles, untilInterrupted, type Run } from '../run-files.ts';
 import { matching, testFiles } from '../test-files.ts';
 import { inputsOf } from './inputs.ts';
-import { costOf, countsOf, isInGate, touchedBy, withinBudget } from './select.ts';
+import { countsOf, isInGate } from './select.ts';
 import { filesIn, git, treeOf } from './source.ts';
+import { verdictOf, type Verdict } from './verdict.ts';
 
 interface Options {
   readonly touched?: string;
-  readonly budget?: number;
+  readonly scenario?: string;
   readonly nightly?: true;
   readonly shard?: readonly [number, number];
   readonly again?: true;
@@ -25,17 +27,19 @@ interface Options {
 }
 
 const command = new Command('npm run soak --')
-  .description('Runs the long test files that have not passed on the code that they exercise.')
-  .argument('[patterns...]', 'only the files whose path contains one, also among those of the night')
+  .description('Runs the test files that have not passed on the code that they exercise.')
+  .argument(
+    '[names...]',
+    'only these packages, or the files whose path contains one, also among those of the night',
+  )
   .option('--touched [commit]', 'only files that exercise a change since that commit (default: main)')
   .option(
-    '--budget <minutes>',
-    'leave out the least relevant files (default with --touched: 30)',
-    wholeNumber,
+    '--scenario <name>',
+    'only the scenarios of a journey whose name contains this; the result is not kept',
   )
-  .option('--nightly', 'higher counts, new seeds for the short tests, and the tests of other programs')
+  .option('--nightly', 'higher counts, and the tests of other programs')
   .option('--shard <k/n>', 'only the k-th of n shares, for several machines', shard)
-  .option('--again', 'also run files that have passed')
+  .option('--again', 'also run files that have passed or failed on this code')
   .option('--seed <number>', 'implies --again (default: random, or that of the last failure)', wholeNumber)
   .option('--status', 'run nothing, and exit 1 unless the files have passed')
   .option('--save-durations', "run nothing, and write this machine's durations into the repository")
@@ -44,43 +48,39 @@ const options = command.parse().opts<Options>();
 
 const texts = new Map<string, string>();
 const read = (file: string): string =>
-  texts.get(file) ?? texts.set(file, textOf(join(root, file))).get(file) ?? '';
+  texts.get(file) ?? texts.set(file, textOf(join(ROOT, file))).get(file) ?? '';
 const records = recordsFile();
 const earlier = resultsIn(records);
-const cost = (file: string): number => costOf(file, secondsOf);
 const secondsOf = estimator(earlier, 'soak');
 const counts = countsOf(options.nightly === true, process.env);
-const tree = treeOf(root);
-const source = filesIn(root, tree);
+const tree = treeOf(ROOT);
+const source = filesIn(ROOT, tree);
 const keys = new Map(chosenFiles().map((file) => [file, keyOf(file)]));
 const newSeed = options.seed ?? randomInt(2 ** 31);
 
-if (options.saveDurations) saveDurations(earlier, testFiles(root, true));
+if (options.saveDurations) saveDurations(earlier, testFiles(true));
 else {
-  const isForced = options.again ?? options.seed !== undefined;
-  const open = [...keys.keys()].filter(
-    (file) => isForced || resultsOf(file, earlier).at(-1)?.isGreen !== true,
-  );
-  const minutes = options.budget ?? (options.touched === undefined ? Infinity : 30);
-  const due = withinBudget(open, 60 * minutes, cost);
+  const isForced = options.again === true || options.seed !== undefined || options.scenario !== undefined;
+  const due = [...keys.keys()].filter((file) => isForced || verdictOn(file, earlier) === 'not run');
   if (!options.status && due.length > 0) await untilInterrupted((signal) => runDue(due, signal));
-  printStatus(open.filter((file) => !due.includes(file)));
+  if (options.scenario === undefined) printStatus();
 }
 
 function chosenFiles(): string[] {
   const isWide = options.nightly === true || command.args.length > 0;
-  const all = testFiles(root, true).filter((file) => isInGate(file, isWide, read));
+  const all = testFiles(true).filter((file) => isWide || isInGate(file));
   const unknown = command.args.find((pattern) => matching(all, [pattern]).length === 0);
-  if (unknown !== undefined) command.error(`no long test file has ${unknown} in its path`);
+  if (unknown !== undefined) command.error(`${unknown} is no package, and no part of a test file's path`);
   const [number, count] = options.shard ?? [1, 1];
   const named = matching(all, command.args).filter((_, index) => index % count === number - 1);
   if (options.touched === undefined) return named;
-  return touchedBy(changesSince(typeof options.touched === 'string' ? options.touched : 'main'), named, read);
+  const changed = changesSince(typeof options.touched === 'string' ? options.touched : 'main');
+  return named.filter((file) => changed.some(inputsOf(file, read)));
 }
 
 function changesSince(commit: string): string[] {
   try {
-    return git(root, ['diff', '--name-only', '--no-renames', '--end-of-options', commit, tree]).split('\n');
+    return git(ROOT, ['diff', '--name-only', '--no-renames', '--end-of-options', commit, tree]).split('\n');
   } catch {
     return command.error(`--touched needs a commit of this clone, and ${commit} is none`);
   }
@@ -95,6 +95,10 @@ function resultsOf(file: string, results: readonly Result[]): Result[] {
   return results.filter((result) => result.file === file && result.key === keys.get(file));
 }
 
+function verdictOn(file: string, results: readonly Result[]): Verdict {
+  return verdictOf(resultsOf(file, results));
+}
+
 /** A file keeps the seed that it has failed with, even after a fix, so that it cannot pass by luck. */
 function seedOf(file: string): number {
   const last = earlier.findLast((result) => result.file === file && result.seed !== undefined);
@@ -102,25 +106,26 @@ function seedOf(file: string): number {
 }
 
 async function runDue(due: readonly string[], signal: AbortSignal): Promise<void> {
-  console.log(
-    `${due.length} files, about ${minutesOf(due)} min. The first time, preparing takes several more.`,
-  );
+  const minutes = Math.ceil(due.map(secondsOf).reduce((sum, one) => sum + one, 0) / 60);
+  console.log(`${due.length} files, which take about ${minutes} min one after another.`);
   installFor(due);
-  const env = { ...(await prepare(due, true, signal)), ...counts, HOLDFAST_SOAK: '1' };
-  const failed = new Set<string>();
+  updateBundle();
+  const env = {
+    ...(await prepare(due, true, signal)),
+    ...counts,
+    ...(options.scenario !== undefined && { HOLDFAST_SCENARIO: options.scenario }),
+    HOLDFAST_SOAK: '1',
+  };
   const run: Run = {
     mode: 'soak',
     envOf: (file) => ({ ...env, HOLDFAST_SEED: String(seedOf(file)) }),
     signal,
-    report: (outcome) => void (keep(withoutSkips(outcome)) || failed.add(outcome.name)),
+    report: (outcome) => keep(withoutSkips(outcome)),
   };
   await runFiles(due, run);
-  if (failed.size > 0) console.log('Running each failed file again, alone.');
-  await runOneByOne([...failed], run);
 }
 
-/** @returns whether the file has passed */
-function keep(outcome: Outcome): boolean {
+function keep(outcome: Outcome): void {
   const { name: file, isGreen, seconds, text } = outcome;
   const output = join(dirname(records), 'failures', `${Date.now()}-${file.replaceAll('/', '-')}.log`);
   if (!isGreen) {
@@ -129,6 +134,8 @@ function keep(outcome: Outcome): boolean {
     console.log(summary([outcome], seconds));
   }
   console.log(`${isGreen ? '✔' : '✖'} ${file} (${seconds.toFixed(0)} s)`);
+  if (!isGreen) process.exitCode = 1;
+  if (options.scenario !== undefined) return;
   // Tests read the working copy while they run, so an edit meanwhile leaves it unknown what was tested.
   const isInput = inputsOf(file, read);
   const edited = changesSinceStart().find(isInput);
@@ -143,35 +150,24 @@ function keep(outcome: Outcome): boolean {
     seed: seedOf(file),
     ...(!isGreen && { output }),
   });
-  return isGreen;
 }
 
 function changesSinceStart(): string[] {
-  return git(root, ['diff', '--name-only', '--no-renames', tree, treeOf(root)])
+  return git(ROOT, ['diff', '--name-only', '--no-renames', tree, treeOf(ROOT)])
     .split('\n')
     .filter(Boolean);
 }
 
-function printStatus(leftOut: readonly string[]): void {
+function printStatus(): void {
   const results = resultsIn(records);
-  const counted = [...keys.keys()].filter((file) => !leftOut.includes(file));
-  const open = counted.filter((file) => resultsOf(file, results).at(-1)?.isGreen !== true);
-  for (const file of counted) {
+  const open = [...keys.keys()].filter((file) => verdictOn(file, results) !== 'passed');
+  for (const file of open) {
     const failure = resultsOf(file, results).findLast(({ isGreen }) => !isGreen);
-    if (failure !== undefined)
-      console.log(
-        `${open.includes(file) ? 'failed' : 'flaky'}: ${file} --seed ${failure.seed}, see ${failure.output}`,
-      );
-    else if (open.includes(file)) console.log(`not run: ${file}`);
+    const details = failure === undefined ? '' : ` --seed ${failure.seed}, see ${failure.output}`;
+    console.log(`${verdictOn(file, results)}: ${file}${details}`);
   }
-  if (leftOut.length > 0)
-    console.log([`Left out for the budget, about ${minutesOf(leftOut)} min:`, ...leftOut].join('\n  '));
-  console.log(`${counted.length - open.length} of ${counted.length} files have passed.`);
+  console.log(`${keys.size - open.length} of ${keys.size} files have passed.`);
   if (open.length > 0) process.exitCode ??= 1;
-}
-
-function minutesOf(files: readonly string[]): number {
-  return Math.ceil(files.map(cost).reduce((sum, one) => sum + one, 0) / 60);
 }
 
 function shard(text: string): [number, number] {

@@ -1,6 +1,4 @@
 /** Decides which files the gate runs, and with which counts. Pure. */
-import { EXCLUSIVE } from '../test-files.ts';
-import { inputsOf, withImports, type Read } from './inputs.ts';
 
 /** The repetitions in the gate and at night, which tests read from HOLDFAST_NAME. Each run has another seed, so they add up. */
 const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>> = {
@@ -38,7 +36,7 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
 
 /** These test other people's programs or the test cluster itself, which a change of Holdfast rarely affects, or are benchmarks. */
 const NIGHTLY =
-  /^test\/(cluster\/|kubernetes\/(builders|traefik|prometheus-operator)\.|.*(newer-series|second-series|newer-haproxy|real-servers|experiment|scaling-time|settings-catalog|import-wordpress|corpus|differential)\.)/;
+  /^test\/cluster\/|\/(newer-series|second-series|newer-haproxy|real-servers|experiment|scaling-time|settings-catalog|import-wordpress|corpus|differential|client-test)\.soak\./;
 
 /** @param env a count that is set there wins */
 export function countsOf(isNightly: boolean, env: NodeJS.ProcessEnv): Record<string, string> {
@@ -50,55 +48,7 @@ export function countsOf(isNightly: boolean, env: NodeJS.ProcessEnv): Record<str
   );
 }
 
-/** The gate has the tests that `npm test` lacks. The night also repeats those that have a seed or a count. */
-export function isInGate(file: string, isNightly: boolean, read: Read): boolean {
-  if (file.startsWith('test/runner/')) return false;
-  const text = read(file);
-  const isLong = file.endsWith('.soak.ts') || text.includes("/soak.ts'");
-  if (!isNightly) return isLong && file.startsWith('test/') && !NIGHTLY.test(file);
-  return isLong || /\/counts\.ts'|'fast-check'|env\['HOLDFAST_/.test(text);
-}
-
-/** Returns the tests that exercise a changed file, with the most relevant first. */
-export function touchedBy(changed: readonly string[], tests: readonly string[], read: Read): string[] {
-  const texts = new Map(tests.map((test) => [test, read(test).toLowerCase()]));
-  const rarity = (word: string): number =>
-    Math.log(tests.length / (1 + [...texts.values()].filter((text) => text.includes(word)).length));
-  const weights = new Map(changed.flatMap(wordsOf).map((word) => [word, Math.max(0.1, rarity(word))]));
-  const scored = tests.flatMap((test) => {
-    const exercised = changed.filter(inputsOf(test, read));
-    if (exercised.length === 0) return [];
-    const own = withImports([test], read, 'test/');
-    // A word of a changed path says the most in the test's own path, and little if every test has it.
-    const score = exercised
-      .flatMap(wordsOf)
-      .map(
-        (word) =>
-          (weights.get(word) ?? 0) * (test.includes(word) ? 4 : Number(texts.get(test)?.includes(word))),
-      )
-      .reduce((sum, one) => sum + one, 0);
-    const bonus = exercised.includes(test) ? 1e6 : Number(exercised.some((file) => own.has(file)));
-    return [{ test, score: score + bonus }];
-  });
-  return scored.toSorted((a, b) => b.score - a.score).map(({ test }) => test);
-}
-
-function wordsOf(path: string): string[] {
-  const words = path.replace(/\..*/, '').split(/[/-]/).slice(1);
-  return [...new Set(words.filter((word) => word.length > 3).map((word) => word.replace(/s$/, '')))];
-}
-
-/** Returns the wall time that a file adds to a run, in which two usually run at once. */
-export function costOf(file: string, secondsOf: (file: string) => number): number {
-  return secondsOf(file) / (EXCLUSIVE.includes(file) ? 1 : 2);
-}
-
-/** Takes the files in their order, and skips each that no longer fits. */
-export function withinBudget(
-  files: readonly string[],
-  seconds: number,
-  cost: (file: string) => number,
-): string[] {
-  let left = seconds;
-  return files.filter((file) => cost(file) <= left && (left -= cost(file)) >= 0);
+/** The gate has every test that checks Holdfast. The night adds those of other people's programs. */
+export function isInGate(file: string): boolean {
+  return !NIGHTLY.test(file);
 }

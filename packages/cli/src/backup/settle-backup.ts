@@ -1,4 +1,5 @@
 /** Lets a command that has run migrations end only when the archive has their values. */
+import { connect } from '@holdfast/client';
 import { inexactSentence } from '@holdfast/backup/status';
 import type { Status } from '@holdfast/engine/status';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
@@ -24,7 +25,6 @@ export async function settleBackup<Known extends Status>(
     SILENCE_MS,
   );
   try {
-    const { connect } = await import('@holdfast/client');
     const { inexact, omitted } = await (
       await (await connect(targetOf(options, context))).backup()
     ).run('settle', {});

@@ -60,7 +60,7 @@ export function addRestore(add: AddCommand): void {
       'restore',
       'go back to an earlier state of the database and the volumes, or bring a lost installation back',
       async (c, o) => {
-        (await import('@holdfast/base/files')).keepHeapSmall();
+        (await import('../lazy/buffer-garbage.ts')).keepHeapSmall();
         return (await import('../backup/restore.ts')).restore(o, c);
       },
       {

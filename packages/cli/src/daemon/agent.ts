@@ -85,7 +85,7 @@ async function coordinationOf(
   signal: AbortSignal,
 ): Promise<Coordination> {
   if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
-  const { podLease } = await import('@holdfast/kubernetes/daemons');
+  const { podLease } = await import('../lazy/pod-lease.ts');
   const store = await podLease(lease.configMap, { env, log, signal });
   void store.announce({ id: self, address: lease.address }, signal);
   return { store, addressOf: (id) => (id === self ? lease.address : store.addressOf(id)) };

@@ -42,7 +42,7 @@ export async function backupServe(context: DaemonContext): Promise<number> {
   const service =
     installation.settings.site === undefined
       ? new BackupService(installation, log)
-      : new (await import('@holdfast/backup/process')).SiteService(installation, log);
+      : new (await import('../lazy/site-service.ts')).SiteService(installation, log);
   using servers = new DisposableStack();
   servers.use(await serveControl(service, installation.socket));
   // The controller of a machine makes the same call itself.
@@ -62,16 +62,12 @@ function isInPod(env: DaemonContext['env']): boolean {
 async function placeOf({ env, cwd }: DaemonContext): Promise<Place> {
   const settings = JSON.parse(textIn(env, SETTINGS_VARIABLE)) as BackupSettings;
   if (isInPod(env)) {
-    const { podClient, podInstallation } = await import('@holdfast/kubernetes/daemons');
+    const { podClient, podInstallation } = await import('../lazy/pod-backup.ts');
     const client = await podClient(env);
     const installation = podInstallation(settings, env, client);
     return { installation, report: installation.report, [Symbol.dispose]: () => client.close() };
   }
-  const [{ machineInstallation }, { backupFiles }, { stateFolder }] = await Promise.all([
-    import('@holdfast/machine/daemons'),
-    import('@holdfast/machine/daemons'),
-    import('@holdfast/machine/drills'),
-  ]);
+  const { backupFiles, machineInstallation, stateFolder } = await import('../lazy/machine-backup.ts');
   const state = stateFolder(dirname(cwd));
   const installation = machineInstallation(state, settings, env);
   const report = (text: string): Promise<void> => replaceFile(backupFiles(state).report, text);
@@ -122,7 +118,7 @@ async function keepReporting(
 
 /** Serves one call on stdin and stdout. Kubernetes closes stdin when the client is gone, which interrupts it. */
 export async function backupOperation(context: DaemonContext): Promise<number> {
-  const { OPERATIONS, runOperation } = await import('@holdfast/backup');
+  const { OPERATIONS, runOperation } = await import('../lazy/backup-operations.ts');
   using place = await placeOf(context);
   const gone = new AbortController();
   const signal = AbortSignal.any([gone.signal, context.interrupted]);

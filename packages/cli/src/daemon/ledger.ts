@@ -15,7 +15,7 @@ export async function ledgerServe(context: DaemonContext): Promise<number> {
 async function checkpointsIn({ env }: DaemonContext): Promise<CheckpointStore> {
   const { HOLDFAST_LEDGER_CHECKPOINTS: folder, HOLDFAST_LEDGER_CONFIG_MAP: map } = env;
   if (map !== undefined) {
-    const { podCheckpoints } = await import('@holdfast/kubernetes/daemons');
+    const { podCheckpoints } = await import('../lazy/pod-checkpoints.ts');
     return podCheckpoints(env, map);
   }
   if (folder !== undefined) return checkpointFolder(folder);

@@ -11,10 +11,7 @@ const INTERVAL = 2_000;
 const MOST_STATEMENTS = 3;
 
 export async function lockWaits(target: Target): Promise<LockWait[]> {
-  const [{ topOf }, { lockWaitsOf }] = await Promise.all([
-    import('@holdfast/client/database'),
-    import('@holdfast/client/database'),
-  ]);
+  const { lockWaitsOf, topOf } = await import('../lazy/database-activity.ts');
   return platformOf(target)
     .activity(target)
     .then(topOf)
@@ -26,11 +23,8 @@ export async function lockWaits(target: Target): Promise<LockWait[]> {
 
 /** Returns the lines about the statements that are new or slower in the service's latest version. */
 export async function slowerStatements(service: string, target: Target): Promise<string[]> {
-  const [{ queriesOf }, { changedQueries }, { changeLines }] = await Promise.all([
-    import('@holdfast/client/database'),
-    import('@holdfast/mariadb/activity'),
-    import('../database-activity.ts'),
-  ]);
+  const { changedQueries, queriesOf } = await import('../lazy/database-activity.ts');
+  const { changeLines } = await import('../database-activity.ts');
   const ranking = await platformOf(target)
     .activity(target)
     .then((access) => queriesOf(access, { service }))
@@ -67,7 +61,7 @@ export function tellOfLockWaits(
   return {
     [Symbol.dispose]: () => {
       over.abort();
-      return clearTimeout(timer);
+      clearTimeout(timer);
     },
   };
 }

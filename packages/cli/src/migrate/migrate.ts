@@ -3,6 +3,7 @@
  * Job migrates without any Kubernetes permissions. The code for a running application is loaded on demand.
  */
 import { writeFile } from 'node:fs/promises';
+import { locateApp } from '@holdfast/spec';
 import { EXIT_FAILED, UserError } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
 import { connect } from '@holdfast/client';
@@ -78,7 +79,7 @@ export async function migrateRun(options: MigrateRunOptions, context: CommandCon
 
 /** @returns 0 when everything is applied */
 export async function migrateResume(options: CommonOptions, context: CommandContext): Promise<number> {
-  const { endMigrationHold } = await import('@holdfast/client/backup');
+  const { endMigrationHold } = await import('../lazy/migration-hold.ts');
   await endMigrationHold(await connect(targetOf(options, context)), context.interrupted);
   return migrateRun(options, context);
 }
@@ -96,7 +97,6 @@ export async function migrateStatus(options: MigrateStatusOptions, context: Comm
 /** A user who has set DATABASE_URL but named no folder is asked for the folder, rather than for a holdfast.yaml. */
 async function requireApplication(options: CommonOptions, { cwd, env }: CommandContext): Promise<void> {
   if (options.app !== undefined || options.context !== undefined || !env['DATABASE_URL']) return;
-  const { locateApp } = await import('@holdfast/spec');
   await locateApp(undefined, cwd).catch((cause: unknown) => {
     throw new UserError(
       'which folder has the migrations? Name it for the database in DATABASE_URL; without a folder it is about the application of a holdfast.yaml, and there is none here',

@@ -103,7 +103,7 @@ function asDeployed(objects: readonly Manifest[]): Partial<RenderContext> {
 }
 
 test('an upgrade from the previous release replaces no instance and repeats no migration', async (t) => {
-  await using old = await checkOut(PREVIOUS, ['src', 'packages/kubernetes/test/simulation', 'package.json']);
+  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
   const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');
   for (const spec of SPECS) {
@@ -118,7 +118,7 @@ test('an upgrade from the previous release replaces no instance and repeats no m
 });
 
 test('after that upgrade, a migration command does not run again and no service is applied again', async (t) => {
-  await using old = await checkOut(PREVIOUS, ['src', 'packages/kubernetes/test/simulation', 'package.json']);
+  await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
   const objects = 'packages/kubernetes/src/platform/objects';
   const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');

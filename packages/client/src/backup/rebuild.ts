@@ -1,6 +1,6 @@
 /** What each platform provides for the restore of a whole installation. */
 import type { ApplicationState, ArchiveSource, RestoreRequest, RestoreResult } from '@holdfast/backup';
-import type { SecretStore } from '../secrets/secrets.ts';
+import type { SecretStore } from '../secrets/secret-store.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 
 export interface RebuildRequest {

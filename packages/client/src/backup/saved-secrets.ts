@@ -10,7 +10,8 @@ import { credentialKeys, vendorOf } from '@holdfast/backup/options';
 import type { Environment } from '@holdfast/base';
 import { neededSecrets, type App } from '@holdfast/spec';
 import type { Target } from '../app-client.ts';
-import { requireSecretNames, secretEntries, type SecretEntry, type SecretStore } from '../secrets/secrets.ts';
+import type { SecretStore } from '../secrets/secret-store.ts';
+import { requireSecretNames, secretEntries, type SecretEntry } from '../secrets/secrets.ts';
 
 /** Returns the names of the services' generated values, as `SERVICE.VARIABLE`. Pure. */
 export function generatedNames({ services }: App): string[] {

@@ -21,7 +21,7 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
   const proxy = sqlProxyControl(state, target.interrupted);
   // Loading the parser takes longer than the rest of `top` and `kill`.
   const file = async (): Promise<App> =>
-    (await (await import('@holdfast/spec/parse')).loadApp(target.app, target.cwd)).app;
+    (await (await import('../lazy/load-app.ts')).loadApp(target.app, target.cwd)).app;
   const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
     const records = (await ownRunningProcesses(state)).map(({ record }) => record);
     if (records.some(({ id }) => isDatabaseServer(id))) return records;

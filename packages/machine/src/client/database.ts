@@ -36,7 +36,7 @@ export function machineDatabase(
     async migrationFiles() {
       const { app, folder } = await loadApp(target.app, target.cwd);
       if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
-      return (await import('@holdfast/migrator/files')).readMigrations(join(folder, app.migrations.path));
+      return (await import('../lazy/read-migrations.ts')).readMigrations(join(folder, app.migrations.path));
     },
     rerunMigrations,
     holdMigrationCommand: () => endInitialDataHold(state),

@@ -107,7 +107,7 @@ export class MachineClient implements AppClient {
   }
 
   async definition(): Promise<App> {
-    const { loadApp } = await import('@holdfast/spec/parse');
+    const { loadApp } = await import('../lazy/load-app.ts');
     return (await loadApp(this.#target.app, this.#target.cwd)).app;
   }
 
@@ -123,7 +123,7 @@ export class MachineClient implements AppClient {
 
   async runJob(name: string, onLine: (line: LogLine) => void): Promise<JobResult | undefined> {
     const { runMachineJob } = await import('./run-job.ts');
-    const { requireRunnable } = await import('@holdfast/engine');
+    const { requireRunnable } = await import('../lazy/require-runnable.ts');
     // The name becomes part of a path.
     requireRunnable(name, await this.status());
     const start = (): Promise<string> => this.#request((control) => control.runJob(name));

@@ -12,7 +12,7 @@ export const machineAccess: PlatformAccess = {
   secrets: async (target) => (await import('./secrets.ts')).machineSecrets(target),
   siteDefinition: async (target) => (await machineAccess.ownFile(target)).app,
   async ownFile({ app, cwd }) {
-    const { loadApp } = await import('@holdfast/spec/parse');
+    const { loadApp } = await import('../lazy/load-app.ts');
     return loadApp(app, cwd);
   },
 };

@@ -52,7 +52,7 @@ export class TestCluster implements AsyncDisposable {
   /** @param service the name of a file in `fixtures` */
   static async start(ids: readonly string[], service = 'notes'): Promise<TestCluster> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-session-'));
-    const cluster = new TestCluster(folder, fixture(`session/fixtures/${service}`));
+    const cluster = new TestCluster(folder, fixture(`sessions/test/fixtures/${service}`));
     await writeFile(cluster.tokenFile, TOKEN, { mode: 0o600 });
     for (const id of ids) await cluster.add(id);
     await cluster.publish((slot) => ({

@@ -17,7 +17,7 @@ export interface StartedTarget extends Target {
 
 /** Returns the command for a service in `packages/sessions/test/fixtures`. */
 export function service(name: string): string {
-  return `${process.execPath} ${fixture(`session/fixtures/${name}`)}`;
+  return `${process.execPath} ${fixture(`sessions/test/fixtures/${name}`)}`;
 }
 
 /** @param command must print `{"http":PORT,"session":PORT}` as its first line on stderr */

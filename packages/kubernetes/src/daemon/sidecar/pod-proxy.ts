@@ -76,8 +76,7 @@ export async function serveSqlProxy(
 
 /** The code is loaded at the first scrape, because its memory is paid for in every pod. */
 async function respondWithMetrics(proxy: SqlProxy, response: ServerResponse): Promise<void> {
-  const { exposition, METRICS_CONTENT_TYPE } = await import('@holdfast/base/metrics');
-  const { proxyMetrics } = await import('@holdfast/sql-proxy');
+  const { exposition, METRICS_CONTENT_TYPE, proxyMetrics } = await import('../../lazy/proxy-metrics.ts');
   const text = await exposition(proxyMetrics(proxy.counts));
   response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text);
 }

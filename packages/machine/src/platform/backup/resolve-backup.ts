@@ -39,7 +39,7 @@ export async function refuseEmptyStart(
 ): Promise<void> {
   if (backup === undefined || backup.settings.site !== undefined || hasHadData(state)) return;
   const { settings, env } = backup;
-  const finding = await (await import('@holdfast/backup')).inspectArchive(settings, env);
+  const finding = await (await import('../../lazy/inspect-archive.ts')).inspectArchive(settings, env);
   const refusal = emptyStartRefusal(settings.to, finding);
   if (refusal !== undefined) throw new (finding.state === 'unknown' ? OperationError : UserError)(refusal);
 }

@@ -60,7 +60,7 @@ export function ownTag(platform: string): string {
 }
 
 export function ownImages(tag: string, platform: string, env: Environment): DesiredImage[] {
-  const isCheckout = existsSync(join(PACKAGE_FOLDER, 'src'));
+  const isCheckout = existsSync(join(PACKAGE_FOLDER, 'scripts'));
   const dockerfile = isCheckout ? 'images/Containerfile' : 'dist/image/Containerfile';
   const args = defined({ BASE: env['HOLDFAST_BASE_IMAGE'], NODE: env['HOLDFAST_NODE_IMAGE'] });
   return ['holdfast', 'holdfast-database'].map((name) => ({

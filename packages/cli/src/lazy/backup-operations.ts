@@ -1,0 +1,1 @@
+export { OPERATIONS, runOperation } from '@holdfast/backup';

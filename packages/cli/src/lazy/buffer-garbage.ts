@@ -1,0 +1,1 @@
+export { keepHeapSmall } from '@holdfast/base/files';

@@ -1,0 +1,2 @@
+export { lockWaitsOf, queriesOf, topOf } from '@holdfast/client/database';
+export { changedQueries } from '@holdfast/mariadb/activity';

@@ -1,0 +1,1 @@
+export { findEnvironment } from '@holdfast/spec/parse';

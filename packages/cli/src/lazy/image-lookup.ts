@@ -1,0 +1,1 @@
+export { imageLookup } from '@holdfast/kubernetes/deploy';

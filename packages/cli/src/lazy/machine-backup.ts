@@ -1,0 +1,1 @@
+export { backupFiles, machineInstallation, stateFolder } from '@holdfast/machine/daemons';

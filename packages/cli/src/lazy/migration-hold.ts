@@ -1,0 +1,1 @@
+export { endMigrationHold } from '@holdfast/client/backup';

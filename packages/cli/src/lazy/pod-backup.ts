@@ -1,0 +1,1 @@
+export { podClient, podInstallation } from '@holdfast/kubernetes/daemons';

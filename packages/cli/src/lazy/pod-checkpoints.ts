@@ -1,0 +1,1 @@
+export { podCheckpoints } from '@holdfast/kubernetes/daemons';

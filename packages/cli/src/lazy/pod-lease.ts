@@ -1,0 +1,1 @@
+export { podLease } from '@holdfast/kubernetes/daemons';

@@ -1,0 +1,1 @@
+export { productionReport } from '@holdfast/client/operations';

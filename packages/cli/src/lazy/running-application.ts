@@ -1,0 +1,1 @@
+export { removedError, runApplication } from '@holdfast/machine/daemons';

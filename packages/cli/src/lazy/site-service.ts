@@ -1,0 +1,1 @@
+export { SiteService } from '@holdfast/backup/process';

@@ -1,0 +1,1 @@
+export { targetFlags } from '@holdfast/client';

@@ -1,0 +1,2 @@
+export { exposition, METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
+export { proxyMetrics } from '@holdfast/sql-proxy';

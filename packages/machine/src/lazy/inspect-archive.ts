@@ -1,0 +1,1 @@
+export { inspectArchive } from '@holdfast/backup';

@@ -1,0 +1,1 @@
+export { requireRunnable } from '@holdfast/engine';

@@ -1,0 +1,16 @@
+/** Writes all of dist/ for a release: the bundle, the types of the libraries for services, and the files for building images. */
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { bundle } from './bundle.ts';
+import { writePackageImage } from './package-image.ts';
+import { ROOT } from './packages.ts';
+
+export async function writePackage(): Promise<void> {
+  rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
+  // Lint has checked the types.
+  const args = ['--project', 'tsconfig.build.json', '--noCheck'];
+  execFileSync(join(ROOT, 'node_modules/.bin/tsc'), args, { cwd: ROOT, stdio: 'inherit' });
+  await bundle();
+  writePackageImage(ROOT);
+}
