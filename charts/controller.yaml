@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 5f23c530506c65f4.
+# Written by scripts/controller-manifests.ts from the chart 359e24df90b72781.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1

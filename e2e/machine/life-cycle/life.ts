@@ -111,12 +111,19 @@ async function upgrade(owner: Owner): Promise<void> {
   const before = await kept();
   await owner.place.upgrade();
   if (cluster !== undefined) {
-    // A deploy may build another image, so this is checked before it.
+    const path = 'jsonpath={.spec.template.spec.containers[0].image}';
+    const image = await cluster.kubectl([
+      '--namespace=holdfast-system',
+      'get',
+      'deployment/holdfast',
+      `-o=${path}`,
+    ]);
+    // The routers' image shows that the new controller has taken over. A deploy may build another image, so this comes before it.
     await cluster.kubectl([
       '--namespace=bank',
       'wait',
-      '--for=create',
-      'service/bank-database-agents',
+      `--for=${path}=${image}`,
+      'deployment/bank-router',
       '--timeout=120s',
     ]);
     await owner.untilHealthy();

@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { controlSocket } from '@holdfast/machine/drills';
+import { isAlive } from '@holdfast/base/processes';
+import { controlSocket, holderOf } from '@holdfast/machine/drills';
 import { controllerBuild, environmentOf } from '@holdfast/machine/testing';
 import { AppFolder, killNow, VERB_TIMEOUT_MS } from '@holdfast/machine/testing/app-folder';
 import { eventually } from '@holdfast/router/testing/haproxy';
-import { checkOut, copyOfProgram, PREVIOUS } from '@holdfast/testing/released';
+import { BEFORE_PREVIOUS, checkOut, copyOfProgram, PREVIOUS } from '@holdfast/testing/released';
 import { services } from '@holdfast/testing/services';
 import { statusWhen } from '@holdfast/machine/testing/running-services';
 import { callAll, connectToDatabase } from '@holdfast/machine/testing/running-app';
@@ -45,13 +48,18 @@ test('an application started by the previous release keeps running, and this ver
   // Half of the users now stay with the first instance by their sticky sessions alone.
   runWith(released.program, app, ['scale', 'counter=2']);
   const before = app.pids();
-  assert.deepEqual(Object.keys(before).toSorted(), ['counter-1', 'counter-2', 'database', 'router']);
+  assert.deepEqual(Object.keys(before).toSorted(), [
+    'counter-1',
+    'counter-2',
+    'database',
+    'router',
+    'sql-proxy',
+  ]);
   await addEntry(app, 1);
-  const mismatch = 'the running controller is Holdfast 0.4.0';
+  const mismatch = 'the running controller is Holdfast 0.5.0';
   assert.ok((await app.must('status')).stderr.includes(mismatch));
-  const refused = await app.run(['scale', 'counter=3']);
-  assert.equal(refused.code, 2);
-  assert.match(refused.stderr, /from another release.*holdfast up --detach/);
+  // Commands that change something work with the previous controller too.
+  await app.must('scale', 'counter=2');
 
   await app.edit('env: {', 'env: { KEY: { file: missing.txt },');
   assert.equal((await app.run(['up', '--detach'])).code, 2);
@@ -65,10 +73,11 @@ test('an application started by the previous release keeps running, and this ver
   // Two at once, from shells that lack the variable that the file takes from them.
   const both = await Promise.all([app.must('up', '--detach'), app.must('up', '--detach')]);
   assert.ok(both.some(({ stderr }) => stderr.includes(mismatch)));
-  // The server restarts once, without `innodb_rollback_on_timeout`.
-  assert.notEqual(app.pids()['database'], before['database']);
-  for (const id of ['database', 'sql-proxy']) before[id] = app.pids()[id] ?? assert.fail(id);
-  assert.deepEqual(app.pids(), before);
+  // The SQL proxy of 0.5.0 is the only process that is replaced, because it could corrupt a session that it moved.
+  const proxy = app.pids()['sql-proxy'] ?? assert.fail('no SQL proxy runs');
+  assert.notEqual(proxy, before['sql-proxy']);
+  before['sql-proxy'] = proxy;
+  assert.deepEqual(app.pids(), before, 'the services, the router and the database were not restarted');
   assert.equal((await app.must('status')).stderr, '');
   for (const { calls, instance } of (await callAll(port, USERS)).values())
     assert.deepEqual([instance, calls], ['counter-1', 2]);
@@ -93,9 +102,9 @@ test('an application started by the previous release keeps running, and this ver
   await app.requireEnded();
 });
 
-test('a running application from before 0.4.0 is refused with the step to take, and starts once it is stopped', async () => {
+test('a running application from before 0.5.0 is refused with the step to take, and starts once it is stopped', async () => {
   await using old = await copyOfProgram();
-  await old.change({ version: '0.3.0' });
+  await old.change({ version: '0.4.0' });
   await using app = await AppFolder.create(file.replace(/^database.*/m, ''), {
     env: { UPGRADE_GREETING: 'hello' },
   });
@@ -106,16 +115,68 @@ test('a running application from before 0.4.0 is refused with the step to take, 
   assert.equal(code, 2);
   assert.match(
     stderr,
-    /is Holdfast 0\.3\.0.*cannot upgrade it in place: on this machine, run holdfast up with Holdfast 0\.4\.0 first/,
+    /is Holdfast 0\.4\.0.*cannot upgrade it in place: on this machine, upgrade to Holdfast 0\.5\.0 first/,
   );
   assert.deepEqual(app.pids(), before);
-  assert.equal((await controllerBuild(controlSocket(app.state)))?.version, '0.3.0');
+  assert.equal((await controllerBuild(controlSocket(app.state)))?.version, '0.4.0');
 
   runWith(old.program, app, ['down']);
   await app.must('up', '--detach');
   await app.must('down');
   await app.requireEnded();
 });
+
+for (const [topology, servers] of [
+  ['single', 'database'],
+  ['replication', 'database, database-2, database-3'],
+] as const)
+  test(`${topology}: servers that 0.4.0 started stop the upgrade, until up of 0.5.0 has restarted them`, async (t) => {
+    await using oldest = await checkOut(BEFORE_PREVIOUS);
+    await using released = await checkOut(PREVIOUS);
+    if (oldest === undefined || released === undefined)
+      return t.skip(`this clone lacks the commit ${BEFORE_PREVIOUS}: git fetch --unshallow`);
+    await using app = await AppFolder.create(file.replace('single', topology), {
+      env: { UPGRADE_GREETING: 'hello' },
+    });
+    runWith(oldest.program, app, ['up', '--detach']);
+    const ids = servers.split(', ');
+    await statusWhen(app, 'every server is ready', ({ database: { members = [] } }) =>
+      members.every(({ state }) => state === 'ready'),
+    );
+    const before = app.pids();
+    const refusal = `nothing was changed, because a Holdfast before 0.5.0 started these database servers: ${servers}. Run holdfast up with Holdfast 0.5.0`;
+    const assertRefused = async (): Promise<void> => {
+      const { code, stderr } = await app.run(['up', '--detach']);
+      assert.equal(code, 2, stderr);
+      assert.ok(stderr.includes(refusal), stderr);
+      assert.deepEqual(app.pids(), before);
+    };
+
+    await killLockHolder(app);
+    await assertRefused();
+
+    // 0.4.0 with the version number 0.5.0 stands for a controller that has yet to restart the server. It would restart members.
+    if (topology === 'single') {
+      const manifest = join(oldest.folder, 'package.json');
+      await writeFile(manifest, (await readFile(manifest, 'utf8')).replace('"0.4.0"', '"0.5.0"'));
+      runWith(oldest.program, app, ['up', '--detach']);
+      const build = await controllerBuild(controlSocket(app.state));
+      await assertRefused();
+      assert.deepEqual(await controllerBuild(controlSocket(app.state)), build);
+      await killLockHolder(app);
+    }
+
+    runWith(released.program, app, ['up', '--detach']);
+    await statusWhen(app, 'every server has restarted', ({ database: { state, members = [] } }) => {
+      const pids = app.pids();
+      const isReady = state === 'ready' && members.every((member) => member.state === 'ready');
+      return isReady && ids.every((id) => pids[id] !== undefined && pids[id] !== before[id]);
+    });
+    await app.must('up', '--detach');
+    assert.equal(app.pids()['counter-1'], before['counter-1']);
+    await app.must('down');
+    await app.requireEnded();
+  });
 
 test('up replaces other code of the same version, also in the foreground, and never a newer version', async () => {
   await using other = await copyOfProgram();
@@ -145,6 +206,13 @@ test('up replaces other code of the same version, also in the foreground, and ne
   await app.must('down');
   await app.requireEnded();
 });
+
+/** `AppFolder.killController` finds only a controller of the program under test. */
+async function killLockHolder(app: AppFolder): Promise<void> {
+  const controller = holderOf(app.state.lock) ?? assert.fail('no controller runs');
+  killNow(controller.pid);
+  await eventually('the controller is gone', () => !isAlive(controller));
+}
 
 /** `run` has all that an instance has, except what names the process. @param including must be among it */
 async function assertSameEnvironment(app: AppFolder, including: readonly string[]): Promise<void> {

@@ -72,6 +72,8 @@ export {
   compareVersions,
   controllerMismatch,
   describeVersions,
+  isTooOld,
+  OLDEST_RUNNING,
   UNREPORTED,
   UPGRADE_STEP,
   type ClusterVersions,

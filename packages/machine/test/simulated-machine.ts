@@ -110,9 +110,12 @@ export class SimulatedMachine {
       const requests = (this.#now - began) / 20;
       const servers = [...this.instances.values()].map(
         ({ id, service, code }) =>
-          [`${service}:${id}`, { requests, errors: code === 'failing' ? requests : 0 }] as const,
+          [
+            `${service}:${id}`,
+            { requests, errors: code === 'failing' ? requests : 0, unanswered: 0, abandoned: 0, open: 0 },
+          ] as const,
       );
-      return [{ worker: 'one', servers: Object.fromEntries(servers), latency: {} }];
+      return [{ worker: 'one', servers: Object.fromEntries(servers), latency: {}, outcomes: {} }];
     };
     const platform: Partial<Platform> = {
       prepare: async (app, restarts, stored) => ({

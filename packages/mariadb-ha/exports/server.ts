@@ -19,7 +19,7 @@ export {
 } from '../src/server/preflight-request.ts';
 export { preflight } from '../src/server/preflight.ts';
 export type { DesiredServer } from '../src/server/prepare-server.ts';
-export { memoryIn, rollsBackOnTimeout, serverPaths, writesBinlog } from '../src/server/server-config.ts';
+export { loadsLockPlugin, memoryIn, serverPaths, writesBinlog } from '../src/server/server-config.ts';
 export { ServerSupervisor } from '../src/server/server-supervisor.ts';
 export { ServerWatch, type ServerProbe } from '../src/server/server-watch.ts';
 export { formerDefaults, needsUpgrade, upgradeData } from '../src/server/upgrade-data.ts';

@@ -7,7 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { program } from './programs.ts';
 
 /** The latest numbered release. */
-export const PREVIOUS = '4bb1378f';
+export const PREVIOUS = '9b2e9b6c';
+/** The release before that, whose pods and processes stop an upgrade. */
+export const BEFORE_PREVIOUS = '4bb1378f';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 

@@ -19,7 +19,7 @@ test('a mismatch on a machine names both sides, by their code where the versions
   assert.equal(controllerMismatch(cli, { ...cli }), undefined);
   assert.match(
     controllerMismatch(cli, undefined)?.found ?? '',
-    /controller is Holdfast 0\.1\.0 or 0\.2\.0.* CLI is 0\.9\.0$/,
+    /controller is Holdfast of unknown version.* CLI is 0\.9\.0$/,
   );
   assert.match(
     controllerMismatch(cli, { ...cli, code: 'bbb' })?.found ?? '',
@@ -28,30 +28,30 @@ test('a mismatch on a machine names both sides, by their code where the versions
 });
 
 test('a mismatch on a cluster names every component, and says which to upgrade', () => {
-  assert.equal(clusterMismatch({ cli: '0.5.0' }), undefined);
-  assert.equal(clusterMismatch({ cli: '0.5.0', controller: '0.5.0', chart: '0.5.0' }), undefined);
-  assert.deepEqual(clusterMismatch({ cli: '0.5.0', controller: '0.4.0', chart: '0.5.0' }), {
-    found: 'versions of Holdfast differ: CLI 0.5.0, controller 0.4.0, chart holdfast 0.5.0',
-    remedy: 'helm upgrade holdfast to the chart and images 0.5.0',
+  assert.equal(clusterMismatch({ cli: '0.6.0' }), undefined);
+  assert.equal(clusterMismatch({ cli: '0.6.0', controller: '0.6.0', chart: '0.6.0' }), undefined);
+  assert.deepEqual(clusterMismatch({ cli: '0.6.0', controller: '0.5.0', chart: '0.6.0' }), {
+    found: 'versions of Holdfast differ: CLI 0.6.0, controller 0.5.0, chart holdfast 0.6.0',
+    remedy: 'helm upgrade holdfast to the chart and images 0.6.0',
     isTooOld: false,
   });
   assert.equal(
-    clusterMismatch({ cli: '0.3.0', controller: '0.4.0', appChart: '0.3.0' })?.remedy,
-    'install the CLI 0.4.0, and helm upgrade the application to the chart app 0.4.0',
+    clusterMismatch({ cli: '0.4.0', controller: '0.5.0', appChart: '0.4.0' })?.remedy,
+    'install the CLI 0.5.0, and helm upgrade the application to the chart app 0.5.0',
   );
 });
 
-test('a controller before 0.4.0 is too old on both platforms, and the remedy names that version', () => {
+test('a controller before 0.5.0 is too old on both platforms, and the remedy names that version', () => {
   for (const mismatch of [
     controllerMismatch(cli, undefined),
-    controllerMismatch(cli, { version: '0.3.0', code: 'bbb' }),
+    controllerMismatch(cli, { version: '0.4.0', code: 'bbb' }),
     clusterMismatch({ cli: cli.version, controller: UNREPORTED }),
-    clusterMismatch({ cli: cli.version, controller: '0.3.0' }),
+    clusterMismatch({ cli: cli.version, controller: '0.4.0' }),
   ]) {
     assert.equal(mismatch?.isTooOld, true);
-    assert.match(mismatch.remedy, /0\.4\.0 first/);
+    assert.match(mismatch.remedy, /0\.5\.0 first/);
   }
-  assert.equal(controllerMismatch(cli, { version: '0.4.0', code: 'bbb' })?.isTooOld, false);
+  assert.equal(controllerMismatch(cli, { version: '0.5.0', code: 'bbb' })?.isTooOld, false);
 });
 
 test('versions sort by SemVer, after anything that is not a version', () => {

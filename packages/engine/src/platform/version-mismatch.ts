@@ -2,17 +2,17 @@
 import { compareVersions as compareSemVer, validate } from 'compare-versions';
 import type { Build } from '@holdfast/base/processes';
 
-/** The releases before 0.3.0 don't report a version. */
-export const UNREPORTED = '0.1.0 or 0.2.0';
+/** Stands for the version of a controller that is too old to report one. */
+export const UNREPORTED = 'of unknown version';
 
 /** The oldest release whose running processes this one works with. Stored data of any release opens. */
-const OLDEST_RUNNING = '0.4.0';
+export const OLDEST_RUNNING = '0.5.0';
 
 /** What to do about an older one on a machine. */
-export const UPGRADE_STEP = `on this machine, run holdfast up with Holdfast ${OLDEST_RUNNING} first, or holdfast down with the version that started the application`;
+export const UPGRADE_STEP = `on this machine, upgrade to Holdfast ${OLDEST_RUNNING} first with its holdfast up, or run holdfast down with the version that started the application`;
 
-function isTooOld(version: string): boolean {
-  return version === UNREPORTED || compareVersions(version, OLDEST_RUNNING) < 0;
+export function isTooOld(version: string): boolean {
+  return compareVersions(version, OLDEST_RUNNING) < 0;
 }
 
 export interface VersionMismatch {

@@ -67,7 +67,7 @@ function durationOf({ spec }: CoordinationLease): number {
   return (spec?.leaseDurationSeconds ?? 0) * 1_000;
 }
 
-/** The annotation counts only for the holder that wrote it, because the previous release leaves it as it is. */
+/** The annotation counts only for the holder that wrote it, because another writer of the Lease may leave it as it is. */
 export function isOnSilentNode(lease: CoordinationLease | undefined, nodes: KnownNodes | undefined): boolean {
   const [holder, node = ''] = lease?.metadata.annotations?.[HOLDER_NODE]?.split('@') ?? [];
   return holder === lease?.spec?.holderIdentity && nodes?.silent.has(node) === true;

@@ -48,15 +48,9 @@ const NOTHING: Omit<Status, 'name'> = {
   waiting: [],
 };
 
-/** Returns the status without the fields that only the App resource has. Version 0.4.0 writes `takesReleases`. */
+/** Returns the status without the fields that only the App resource has. */
 function reported({ status }: AppObject): Partial<Status> {
-  const {
-    observedGeneration: _,
-    takesReleases: _takes,
-    conditions: _conditions,
-    stalledBecause: _stall,
-    ...detail
-  } = status ?? {};
+  const { observedGeneration: _, conditions: _conditions, stalledBecause: _stall, ...detail } = status ?? {};
   return allUnquoted(detail);
 }
 

@@ -27,14 +27,14 @@ test('the versions come from the status of the App and the labels of both charts
   });
 });
 
-test('a deploy is refused while a controller before 0.4.0 runs, also for a new App', async () => {
+test('a deploy is refused while a controller before 0.5.0 runs, also for a new App', async () => {
   const deployBeside = (label: string): Promise<void> => {
     const controller = { metadata: { name: 'holdfast', labels: { 'app.kubernetes.io/version': label } } };
     const client = { get: async () => undefined, list: async () => ({ items: [controller] }) };
     return refuseTooOld(client as never, { namespace: 'test', name: 'shop' });
   };
-  await assert.rejects(deployBeside('0.3.0'), { name: 'UserError', message: /controller to 0\.4\.0 first/ });
-  await deployBeside('0.4.0');
+  await assert.rejects(deployBeside('0.4.0'), { name: 'UserError', message: /controller to 0\.5\.0 first/ });
+  await deployBeside('0.5.0');
 });
 
 test('a controller that reports no version is known by its tag, or else as an earlier release', () => {

@@ -5,6 +5,7 @@ import type { Target } from '@holdfast/client';
 import { clusterMismatch, UNREPORTED, type ClusterVersions } from '@holdfast/engine/status';
 import { isForbidden, isNotFound, RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
 import { CONTROLLERS } from '../platform/objects/names.ts';
+import { readUpgradeBlocker } from '../platform/upgrade-blocker.ts';
 import type { AppRef } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 
@@ -67,6 +68,17 @@ export async function refuseTooOld(client: KubeClient, ref: AppRef): Promise<voi
     throw new UserError(
       `${mismatch.found}. This CLI cannot upgrade that controller in place: ${mismatch.remedy}.`,
     );
+}
+
+/** Returns undefined also if the user may not list every App. The new controller then checks for itself. */
+export function visibleUpgradeBlocker(client: KubeClient): Promise<string | undefined> {
+  return readUpgradeBlocker(client).catch(unseen);
+}
+
+/** @throws UserError with the commands to run, if any App has pods that are too old for this version's controller */
+export async function refuseOldPods(client: KubeClient): Promise<void> {
+  const blocker = await visibleUpgradeBlocker(client);
+  if (blocker !== undefined) throw new UserError(`nothing was changed, because ${blocker}`);
 }
 
 /** Warns when the controller or the charts are of another version than this program. */

@@ -1,6 +1,6 @@
 /**
  * Asks each router what it has noticed in its traffic. No watch announces that, so the App's status does not carry it.
- * A router that cannot be asked adds nothing, because not every user may connect to pods, and 0.4.0 has no report.
+ * A router that cannot be asked adds nothing, because not every user may connect to pods.
  */
 import { fetchFromPod, type PodClient } from '@holdfast/kube';
 import { NOTHING_NOTICED, type RouterReport } from '@holdfast/router/plan';

@@ -37,10 +37,10 @@ function addTraffic({ api, routers }: Simulation): void {
         const isBad = valueAt(pod, 'spec', 'containers', '0', 'image') === `pages:${BAD}.${BAD}`;
         return [
           `${pod.metadata.labels?.['holdfast.dev/service']}:${pod.metadata.name}`,
-          { requests, errors: isBad ? requests / 2 : 0 },
+          { requests, errors: isBad ? requests / 2 : 0, unanswered: 0, abandoned: 0, open: 0 },
         ] as const;
       });
-      return [{ worker: 'one', servers: Object.fromEntries(servers), latency: {} }];
+      return [{ worker: 'one', servers: Object.fromEntries(servers), latency: {}, outcomes: {} }];
     },
   };
 }

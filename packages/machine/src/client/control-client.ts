@@ -68,7 +68,7 @@ export function controlClient(path: string): MachineControl {
 }
 
 /**
- * Returns the controller's build, or undefined for a controller before 0.3.0, which lacks the resource.
+ * Returns the controller's build, or undefined for a controller that is too old to report it.
  * @param timeout in ms
  */
 export function controllerBuild(path: string, timeout?: number): Promise<Build | undefined> {

@@ -17,6 +17,7 @@ import { Controller } from '../controller/controller.ts';
 import { runningVersionId } from '../controller/desired-store.ts';
 import type { ControllerEvent } from '../controller/events.ts';
 import { recordHistory } from '../controller/record-history.ts';
+import { refuseOldServers } from '../platform/database/old-servers.ts';
 import type { MachinePlatform } from '../platform/machine-platform.ts';
 import { refuseOrphans } from '../platform/processes/orphans.ts';
 import { fileStateStore } from '../platform/state/file-state-store.ts';
@@ -52,6 +53,7 @@ export async function runApplication(
 ): Promise<RunningApplication | undefined> {
   const { app } = await loadApp(setup.file, setup.folder);
   await refuseOrphans(setup.state);
+  await refuseOldServers(setup.state);
   const machine = await lockMachine(setup);
   if (machine === undefined) return undefined;
   try {

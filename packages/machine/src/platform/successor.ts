@@ -9,6 +9,7 @@ import { resolveMachineApp, type MachineResolvedApp } from './resolve-app.ts';
 import type { ProcessView } from './processes/process-table.ts';
 import { fileStateStore } from './state/file-state-store.ts';
 import { scopeOf, type StateFolder } from './state/state-folder.ts';
+import { refuseOldServers } from './database/old-servers.ts';
 import { ownRunningProcesses } from './processes/own-processes.ts';
 
 /**
@@ -48,6 +49,7 @@ async function valuesInUse(state: StateFolder): Promise<Record<string, string>> 
  */
 export async function requireStartable(app: App, context: MachineContext): Promise<MachineResolvedApp> {
   const { state } = context;
+  await refuseOldServers(state);
   const records = new Map((await ownRunningProcesses(state)).map(({ record }) => [record.id, record]));
   const table: ProcessView = {
     all: () => [...records.values()],

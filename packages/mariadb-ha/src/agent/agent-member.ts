@@ -435,8 +435,6 @@ export class AgentMember {
       runsEvents: this.events.isScheduling || undefined,
       ...this.#lifecycle.report,
       knows: this.peers.order,
-      // During a rolling upgrade, a primary of 0.4.0 would not compare a member without this.
-      compares: true,
     };
   }
 

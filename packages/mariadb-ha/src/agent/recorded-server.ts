@@ -8,8 +8,7 @@ import { readSmallFile } from '@holdfast/mariadb';
 
 export async function recordServer(file: string, pid: number): Promise<void> {
   const identity = identify(pid);
-  // During a rolling upgrade, an agent of 0.4.0 would use plain HTTP for a member without `isEncrypted`.
-  if (identity !== undefined) await writeFileSafely(file, JSON.stringify({ ...identity, isEncrypted: true }));
+  if (identity !== undefined) await writeFileSafely(file, JSON.stringify(identity));
 }
 
 /** Returns false if no server is recorded yet. */

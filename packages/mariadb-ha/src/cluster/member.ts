@@ -65,8 +65,6 @@ export interface MemberState {
   readonly isStopping?: boolean | undefined;
   /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
-  /** Only a primary of 0.4.0 reads this. */
-  readonly compares?: boolean;
 }
 
 export interface GaleraState {

@@ -132,9 +132,9 @@ export function writesBinlog(options: string): boolean {
   return /^log-bin = /m.test(options);
 }
 
-/** Returns whether an option file makes a lock timeout roll back the whole transaction. */
-export function rollsBackOnTimeout(options: string): boolean {
-  return /^innodb-rollback-on-timeout = ON$/m.test(options);
+/** Returns whether Holdfast 0.5.0 or later wrote an option file. Earlier ones did not load this plugin. */
+export function loadsLockPlugin(options: string): boolean {
+  return /^plugin-load-add = metadata_lock_info$/m.test(options);
 }
 
 /** These come last, because a later line overrides an earlier one. */

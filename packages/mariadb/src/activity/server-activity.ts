@@ -63,7 +63,7 @@ async function snapshotOf(session: ServerSession): Promise<ServerSnapshot> {
   const processes = (await session.rows(PROCESSES)).map((row) =>
     processOf(row, transactions.get(Number(row['ID']))),
   );
-  // A server of the previous release lacks the plugin until it restarts.
+  // A server also starts where the plugin metadata_lock_info is not installed.
   const locks = await session.rows(LOCKS).catch((error: unknown) => {
     if (errorNumber(error) !== UNKNOWN_TABLE) throw error;
     return [];

@@ -47,7 +47,6 @@ export const instanceState = z.object({
 
 export const pinState = z.object({ instance: z.string().nullable() });
 
-/** A router of 0.4.0 omits the optional fields. */
 export const versionCounters = z.object({
   /** Identifies the worker process. Each one counts from zero. */
   worker: z.string(),
@@ -58,16 +57,16 @@ export const versionCounters = z.object({
       requests: z.int(),
       errors: z.int(),
       /** The requests without a final status so far, which includes those that were upgraded. */
-      unanswered: z.int().optional(),
-      abandoned: z.int().optional(),
+      unanswered: z.int(),
+      abandoned: z.int(),
       /** The requests whose response has not ended. */
-      open: z.int().optional(),
+      open: z.int(),
     }),
   ),
   /** Histograms by `SERVICE:stable` and `SERVICE:canary`. */
   latency: z.record(z.string(), z.array(z.int())),
   /** The responses of each client group, by `SERVICE:VERSION:OUTCOME`. */
-  outcomes: z.record(z.string(), z.array(z.int())).optional(),
+  outcomes: z.record(z.string(), z.array(z.int())),
 });
 
 export type VersionCounters = z.infer<typeof versionCounters>;

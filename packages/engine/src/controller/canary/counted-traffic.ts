@@ -22,7 +22,7 @@ export function trafficBetween(
     if (after === undefined) return NO_TRAFFIC;
     // A server that is added again counts from zero.
     const before = earlier !== undefined && earlier.requests <= after.requests ? earlier : undefined;
-    const change = (figure: keyof typeof after): number => (after[figure] ?? 0) - (before?.[figure] ?? 0);
+    const change = (figure: keyof typeof after): number => after[figure] - (before?.[figure] ?? 0);
     return {
       ...NO_TRAFFIC,
       requests: change('requests'),
@@ -33,7 +33,7 @@ export function trafficBetween(
     };
   });
   const growth = (counters: 'latency' | 'outcomes', key: string): readonly number[] =>
-    growthOf(last?.[counters]?.[key] ?? [], now[counters]?.[key] ?? []);
+    growthOf(last?.[counters][key] ?? [], now[counters][key] ?? []);
   const outcome = (name: keyof typeof OUTCOMES): readonly number[] =>
     growth('outcomes', `${service}:${version}:${OUTCOMES[name]}`);
   const upgraded = total(outcome('upgraded'));

@@ -15,6 +15,7 @@ import { asDeployed } from './as-deployed.ts';
 import { pullSecretName, withImages, withMigrationsImage } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
+import { refuseOldPods } from '../cluster-versions.ts';
 import { CONTROLLER } from './controller/controller-objects.ts';
 import type { ControllerPlan } from './controller/controller-plan.ts';
 import { helmUpgrade } from './controller/helm-upgrade.ts';
@@ -130,6 +131,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const { store, registry, platform, selectsNodes } = destination;
   const architecture = platform.replace('linux/', '');
   const { controller, own } = await planOwn(inputs, destination);
+  if (controller.action === 'upgrade') await refuseOldPods(cluster.client);
   const isKept = controller.action === 'keep';
   const ofNamespace = await namespaceSteps(cluster);
   await tryUnbuilt(inputs, destination.live, controller, ofNamespace);

@@ -4,7 +4,7 @@ import { OperationError, UserError, valueAt } from '@holdfast/base';
 import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 import { shellWord } from '@holdfast/base/text';
 import type { Finding } from '@holdfast/client';
-import { clusterMismatch, describeVersions } from '@holdfast/engine/status';
+import { clusterMismatch, compareVersions, describeVersions } from '@holdfast/engine/status';
 import { isForbidden, KubeUnreachable, parseObject, RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { appCustomResourceDefinition } from '../../platform/crd/app-definition.ts';
 import { ARCHITECTURE_LABEL, CONTROLLERS, APP_LABEL } from '../../platform/objects/names.ts';
@@ -17,7 +17,7 @@ import {
   type Pod,
 } from '../../platform/observe/kinds.ts';
 import { sharedNodes } from '../../platform/observe/placement.ts';
-import { readVersions } from '../cluster-versions.ts';
+import { readVersions, visibleUpgradeBlocker } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';
 import { balancerFinding } from './balancer-check.ts';
@@ -148,7 +148,11 @@ async function checkVersions({ client, namespace, app }: CheckInput): Promise<Fi
   const versions = await readVersions(client, app && { namespace, name: app.name });
   const mismatch = clusterMismatch(versions);
   if (mismatch === undefined) return { check: 'versions', ok: true, found: describeVersions(versions) };
-  return { check: 'versions', ok: false, found: mismatch.found, remedy: mismatch.remedy };
+  const { cli, controller = cli } = versions;
+  const isUpgrade = !mismatch.isTooOld && compareVersions(controller, cli) < 0;
+  const blocker = isUpgrade ? await visibleUpgradeBlocker(client) : undefined;
+  const remedy = blocker === undefined ? mismatch.remedy : `${blocker}\nThen ${mismatch.remedy}`;
+  return { check: 'versions', ok: false, found: mismatch.found, remedy };
 }
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';

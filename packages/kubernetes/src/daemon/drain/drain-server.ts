@@ -32,7 +32,7 @@ interface Drain {
 /** Listens until the signal is aborted. */
 export async function serveDrain(settings: DrainSettings, log: Log, signal: AbortSignal): Promise<void> {
   // The volume outlives the containers when the kubelet recreates the pod's sandbox.
-  if (settings.termination !== undefined) await rm(settings.termination.file, { force: true });
+  await rm(settings.termination.file, { force: true });
   const server = createServer((request, response) => {
     if (request.url === '/live') response.end('live\n');
     else if (request.url === '/drain') void respondWhenDrained({ settings, log }, response, signal);
@@ -70,7 +70,6 @@ async function respondWhenDrained(
 }
 
 async function isTerminating({ termination }: DrainSettings, signal: AbortSignal): Promise<boolean> {
-  if (termination === undefined) return true;
   const giveUp = performance.now() + termination.within;
   while (!existsSync(termination.file)) {
     if (performance.now() >= giveUp) return false;

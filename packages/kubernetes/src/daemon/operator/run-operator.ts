@@ -4,6 +4,7 @@
  */
 import { messageOf } from '@holdfast/base';
 import type { LoopProgress } from '@holdfast/base/liveness';
+import { version } from '@holdfast/base/processes';
 import { CanaryWatch, LoadSampler, LoadScaling } from '@holdfast/engine/watchers';
 import { alreadyExists, isConflict, isNotFound, keyOf, type KubeClient } from '@holdfast/kube';
 import { KeyedQueue, lead } from '@holdfast/kube/controllers';
@@ -25,6 +26,7 @@ import { UnreadyProbes, type SendProbe } from '../../platform/observe/unready-pr
 import { AppNotifications } from './app-notifications.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
+import { untilUpgradable } from './upgrade-gate.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;
@@ -59,6 +61,8 @@ export async function runOperator(dependencies: OperatorDependencies, signal: Ab
   const onError = (error: unknown): void => log('cluster', messageOf(error), 'error');
   const cache = new ClusterCache(client, { namespace, random, onError });
   await cache.start(signal);
+  await untilUpgradable({ ...dependencies, version: version(), apps: () => cache.apps() }, signal);
+  if (signal.aborted) return;
   dependencies.onReady();
   void nodes?.run(
     { client, pods: () => cache.pods(), log: (text, level) => log('cluster', text, level) },

@@ -86,7 +86,7 @@ export async function addressesOf(service: string): Promise<string[]> {
   }
 }
 
-/** Returns the address of one agent behind a Service. An agent of the previous release does not tell it. */
+/** Returns the address of one agent behind a Service. */
 export async function addressBehind(host: string, port: number, signal: AbortSignal): Promise<string[]> {
   // The time limit starts after this, or slow DNS would make every request fail.
   const { address } = await lookup(host);

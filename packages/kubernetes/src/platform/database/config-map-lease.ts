@@ -18,8 +18,6 @@ import type { ConfigMap } from '../observe/kinds.ts';
 const LEASE = 'lease';
 const WRITER = 'writer';
 const ADDRESS = 'address.';
-/** During a rolling upgrade, an agent of 0.4.0 would use plain HTTP for a member whose address is not under this key too. */
-const CERTIFICATE = 'certificate.';
 
 /** The polling interval when the watch reports nothing, in ms. */
 const POLL_INTERVAL_MS = 1_000;
@@ -69,12 +67,11 @@ export class ConfigMapLease implements LeaseStore {
 
   /** Publishes this member's address, and publishes it again whenever it goes missing. */
   async announce({ id, address }: MemberAnnouncement, signal: AbortSignal): Promise<void> {
-    const data = { [ADDRESS + id]: address, [CERTIFICATE + id]: address };
+    const key = ADDRESS + id;
     while (!signal.aborted) {
-      const watched = this.#watched()?.data ?? {};
-      const isPublished = Object.entries(data).every(([key, value]) => watched[key] === value);
+      const isPublished = this.#watched()?.data?.[key] === address;
       // If the API server is unreachable, the next iteration retries.
-      if (!isPublished) await this.#patch({ data }, signal).catch(() => undefined);
+      if (!isPublished) await this.#patch({ data: { [key]: address } }, signal).catch(() => undefined);
       await this.news(signal);
     }
   }

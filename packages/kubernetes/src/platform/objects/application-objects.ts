@@ -164,7 +164,6 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     count: held ? 0 : context.count(service),
     isIdle: held || context.serving?.idle !== undefined,
     exists: context.deployed(service.name) !== undefined,
-    hasSurge: ANNOTATIONS.surge in (context.deployed(service.name) ?? {}),
     revision: digest([
       secretValues(secretsOf(app, service), context),
       restarts[service.name] ?? 0,

@@ -10,6 +10,7 @@ const env = {
   HOLDFAST_ROUTERS: 'shop-routers',
   HOLDFAST_TOKEN_FILE: '/token',
   HOLDFAST_DRAIN: '10m',
+  HOLDFAST_TERMINATION_FILE: '/begun',
 };
 
 test('the settings are read from the environment', () => {
@@ -21,6 +22,7 @@ test('the settings are read from the environment', () => {
     routers: 'shop-routers',
     tokenFile: '/token',
     host: undefined,
+    termination: { file: '/begun', within: 10_000 },
   });
 });
 
@@ -51,7 +53,7 @@ test('the sidecar waits for the file that its own preStop hook writes, in a volu
   const sidecar = containers.find(({ name }) => name === 'drain');
   assert.ok(sidecar !== undefined);
   const variables = (sidecar.env ?? []).map(({ name, value = 'from the pod' }) => [name, value] as const);
-  const { file = '' } = drainSettings(Object.fromEntries(variables)).termination ?? {};
+  const { file } = drainSettings(Object.fromEntries(variables)).termination;
   assert.deepEqual(sidecar.lifecycle?.preStop, { exec: { command: ['touch', file] } });
   const volume = sidecar.volumeMounts?.find(({ mountPath }) => file.startsWith(`${mountPath}/`))?.name;
   const mounting = containers.filter(({ volumeMounts = [] }) =>

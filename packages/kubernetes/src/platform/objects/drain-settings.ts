@@ -22,11 +22,8 @@ export interface DrainSettings {
   readonly tokenFile: string;
   /** How long users may stay after the drain starts, in ms. */
   readonly drain: number;
-  /**
-   * The file that appears when the pod starts terminating. Pods from earlier versions have none, and there any request
-   * starts a drain.
-   */
-  readonly termination?: { readonly file: string; readonly within: number };
+  /** The file that appears when the pod starts terminating. */
+  readonly termination: { readonly file: string; readonly within: number };
   /** With handoff, the port and token for querying the instance's remaining sessions. */
   readonly sessions?: { readonly port: number; readonly tokenFile: string };
   /** The address to listen on. The default is all addresses of the pod. */
@@ -51,13 +48,8 @@ export function drainSettings(env: Environment): DrainSettings {
     drain: durationIn(env, 'HOLDFAST_DRAIN'),
     host: env['HOLDFAST_HOST'],
     ...sessionSettings(env),
-    ...terminationSettings(env),
+    termination: { file: textIn(env, 'HOLDFAST_TERMINATION_FILE'), within: TERMINATION_WITHIN },
   };
-}
-
-function terminationSettings(env: Environment): Pick<DrainSettings, 'termination'> {
-  const file = env['HOLDFAST_TERMINATION_FILE'];
-  return file === undefined ? {} : { termination: { file, within: TERMINATION_WITHIN } };
 }
 
 function sessionSettings(env: Environment): Pick<DrainSettings, 'sessions'> {

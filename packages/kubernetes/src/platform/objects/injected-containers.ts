@@ -22,6 +22,9 @@ export interface InjectedContainerOptions {
   readonly files?: MigrationFiles;
 }
 
+/** The name of the init container that waits for the migrations. */
+export const WAIT_CONTAINER = 'wait-for-migrations';
+
 const FILES_FOLDER = '/migrations';
 const MEBIBYTE = 1024 ** 2;
 
@@ -101,7 +104,7 @@ function waitForMigrations(app: App, service: Service, images: Images, files: Mi
   return {
     initContainers: [
       ...source.initContainers,
-      migratorContainer('wait-for-migrations', ['migrate', 'wait', '--through-failures'], images, env),
+      migratorContainer(WAIT_CONTAINER, ['migrate', 'wait', '--through-failures'], images, env),
     ],
     volumes: [...source.volumes, SCRATCH_VOLUME],
   };

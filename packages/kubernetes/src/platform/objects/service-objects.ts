@@ -18,7 +18,6 @@ import { ANNOTATIONS, labelsOf, namesOf, selectorOf, CANARY_LABEL, canaryName } 
 import { proxyVariables, serviceEnvironment } from './service-environment.ts';
 import { claimTemplates } from './service-mounts.ts';
 import { instancePod, type InstancePodInput } from './service-pod.ts';
-import { isSqlProxy } from './sidecar.ts';
 import { withStrategy } from './recreate.ts';
 import { workloadKind } from './workload-kind.ts';
 
@@ -34,8 +33,6 @@ export interface ServiceInput extends InstancePodInput {
   readonly kept?: PodTemplateSpec;
   /** Whether its Deployment or StatefulSet exists. */
   readonly exists: boolean;
-  /** Whether it already starts several pods together. Otherwise that waits for its next release, so that an upgrade changes nothing. */
-  readonly hasSurge?: boolean;
   /** Nothing of the application is to run, so not even an autoscaler may start pods. */
   readonly isIdle?: boolean;
   /** It has no replicas only until another version has stopped. */
@@ -231,20 +228,15 @@ const SMALL_SURGE = 3;
  * The old pods of a stateful service would drain together, and share the time for that. A worker has no probe that would
  * stop a broken version after its first pod.
  */
-function startsTogether({ service, kept, hasSurge }: ServiceInput): boolean {
+function startsTogether({ service }: ServiceInput): boolean {
   const { stateful, isWorker, instances } = service;
   if (stateful !== undefined || isWorker) return false;
-  return instances.max <= 4 * SMALL_SURGE && (kept === undefined || hasSurge === true);
+  return instances.max <= 4 * SMALL_SURGE;
 }
 
+/** Nothing reads this annotation, but the applied hash of existing Deployments covers it. */
 function surgeAnnotation(input: ServiceInput): Record<string, string> {
   return startsTogether(input) ? { [ANNOTATIONS.surge]: String(SMALL_SURGE) } : {};
-}
-
-/** Pods that are kept from before an upgrade have no proxy, but their canary has one. */
-function mayRunSqlProxy({ app, service, kept, hasCanary }: ServiceInput): boolean {
-  if (kept === undefined || hasCanary === true) return hasSqlProxy(app, service);
-  return kept.spec?.initContainers?.some(isSqlProxy) === true;
 }
 
 function autoscaler(input: ServiceInput, name: string, about: ManifestMeta): Manifest {
@@ -257,7 +249,7 @@ function autoscaler(input: ServiceInput, name: string, about: ManifestMeta): Man
     if (share === undefined) return [];
     const source = { name: resource, target: { type: 'Utilization', averageUtilization: share } };
     // A metric of the whole pod would add the proxy's use and requests to the service's.
-    return mayRunSqlProxy(input)
+    return hasSqlProxy(app, service)
       ? [{ type: 'ContainerResource', containerResource: { ...source, container: service.name } }]
       : [{ type: 'Resource', resource: source }];
   };

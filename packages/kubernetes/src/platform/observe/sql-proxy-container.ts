@@ -1,4 +1,4 @@
-/** Finds the SQL proxy in pods. A service that has not been released since an upgrade has none. Pure. */
+/** Finds the SQL proxy in pods. Pure. */
 import { isSqlProxy, type SidecarImage } from '../objects/sidecar.ts';
 import { time, type ContainerSpec, type Pod } from './kinds.ts';
 

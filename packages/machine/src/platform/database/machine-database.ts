@@ -21,7 +21,6 @@ import {
   DataGuard,
   GUARD_INTERVAL_MS,
   memoryIn,
-  rollsBackOnTimeout,
   serverPaths,
   ServerSupervisor,
   ServerWatch,
@@ -411,9 +410,7 @@ function recordedServer(id: string, { table, state, searchPath }: SupervisorDepe
 
 /** @param options the option file that a server was started with */
 function fitsOptions(options: string, desired: DesiredServer): boolean {
-  const { memory, settings, isArchived = false, startsFenced = false } = desired;
-  // A server outlives an upgrade of Holdfast, so it may have this option without the file asking for it.
-  if (rollsBackOnTimeout(options) && settings?.['innodb_rollback_on_timeout'] === undefined) return false;
+  const { memory, isArchived = false, startsFenced = false } = desired;
   return (
     (memoryIn(options) ?? memory) === memory &&
     writesBinlog(options) === isArchived &&

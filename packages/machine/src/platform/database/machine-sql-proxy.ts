@@ -51,12 +51,15 @@ export class MachineSqlProxy {
     return isUsed || this.#deps.table.get(SQL_PROXY) !== undefined;
   }
 
-  /** Returns whether services would find no proxy. */
+  /** Returns whether services would find no proxy. One that is about to be replaced counts too, so that no migration starts on it. */
   isDown(resolved: ResolvedSqlProxy): boolean {
     const { table } = this.#deps;
-    return (
-      this.#isNeeded(resolved) && (!table.isRunning(SQL_PROXY) || table.get(SQL_PROXY)?.readyAt === undefined)
-    );
+    const isServing = table.isRunning(SQL_PROXY) && table.get(SQL_PROXY)?.readyAt !== undefined;
+    return this.#isNeeded(resolved) && (!isServing || this.#isOfOlderGeneration());
+  }
+
+  #isOfOlderGeneration(): boolean {
+    return this.#deps.table.get(SQL_PROXY)?.template?.startsWith(GENERATION) === false;
   }
 
   isDue(resolved: ResolvedSqlProxy): boolean {
@@ -73,8 +76,7 @@ export class MachineSqlProxy {
 
   async #apply(resolved: ResolvedSqlProxy): Promise<void> {
     const { table, state } = this.#deps;
-    const revision = table.get(SQL_PROXY)?.template;
-    if (revision?.startsWith(GENERATION) === false) await this.whileDrained(() => this.stop(this.#signal));
+    if (this.#isOfOlderGeneration()) await this.whileDrained(() => this.stop(this.#signal));
     if (!table.isRunning(SQL_PROXY)) await this.#start(resolved);
     const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(START_TIMEOUT)]);
     const control = sqlProxyControl(state, limit);

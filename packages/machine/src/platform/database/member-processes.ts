@@ -95,7 +95,7 @@ export async function startAgent(
         HOLDFAST_DATABASE_MEMORY: String(memory),
         HOLDFAST_ACCOUNTS_FOLDER: join(state.generated, 'database'),
         HOLDFAST_DATA: memberFolder(state, id),
-        HOLDFAST_FOLDER: join(state.sockets, id),
+        HOLDFAST_FOLDER: agentFolder(state, id),
         HOLDFAST_DATABASE_PORT: String(port),
         HOLDFAST_PROBE_PORT: String(agentPort),
         HOLDFAST_HOST: HOST,
@@ -124,6 +124,11 @@ export function serverIds({ topology, instances }: ManagedDatabase): string[] {
 /** The first member uses the folder of a single server, so it inherits that data. */
 export function memberFolder({ database, databaseMembers }: StateFolder, id: string): string {
   return id === DATABASE ? database : join(databaseMembers, id);
+}
+
+/** Returns the folder with a member's socket and option file. */
+export function agentFolder({ sockets }: StateFolder, id: string): string {
+  return join(sockets, id);
 }
 
 export async function startProxy(parts: SupervisorDependencies, prepared: ResolvedMembers): Promise<void> {
