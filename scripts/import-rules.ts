@@ -1,7 +1,7 @@
 /** Decides whether a file may import something. `exports` in each package.json refuses the rest. */
 import { isBuiltin } from 'node:module';
-import { dirname, join } from 'node:path';
-import { isProductFile, packageNameOf, workspaceOf } from './packages.ts';
+import { dirname, join, relative } from 'node:path';
+import { isProductFile, packageNameOf, ROOT, workspaceOf } from './packages.ts';
 
 /**
  * @param file relative to the repository
@@ -13,7 +13,7 @@ export function importMistake(file: string, specifier: string): string | undefin
 }
 
 function pathMistake(file: string, specifier: string): string | undefined {
-  const imported = join(dirname(file), specifier);
+  const imported = relative(ROOT, join(ROOT, dirname(file), specifier));
   const owner = workspaceOf(imported);
   if (owner?.folder.startsWith('packages/') && owner !== workspaceOf(file))
     return `Import ${owner.name} through one of the entry points in its package.json.`;

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rename, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
+import { updateBundle } from '../../scripts/update-bundle.ts';
 import { cacheFolder, clusterFolder, repository, runScript } from './run-script.ts';
 
 /** Paths of OCI archives; each holds the image that is named here. */
@@ -35,7 +36,10 @@ export interface ReleaseArchives extends ImageArchives {
 }
 
 const SOURCES = [
-  'src',
+  // It names the bundle by a hash of its contents.
+  'dist/main.js',
+  'dist/dashboard.json',
+  'dist/library',
   'bin',
   'images',
   'examples/community',
@@ -44,7 +48,6 @@ const SOURCES = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
-  'scripts/bundle.js',
 ];
 /** How many builds stay in the cache. */
 const KEPT = 4;
@@ -87,6 +90,7 @@ function archives(folder: string): ImageArchives {
 async function build(options: readonly string[]): Promise<string> {
   const run = { env: process.env, timeoutMs: buildTimeoutMs };
   await runScript(join(clusterFolder, 'prepare'), [], run);
+  updateBundle();
   const cache = cacheFolder(process.env);
   const folder = join(cache, ['built', ...options, await contentHash(SOURCES)].join('-'));
   if (!existsSync(folder)) {

@@ -8,4 +8,4 @@ export { memberFolder } from '../src/platform/database/member-processes.ts';
 export { runningEndpoints } from '../src/platform/instances/running-endpoints.ts';
 export { fileStateStore } from '../src/platform/state/file-state-store.ts';
 export { holderOf, type StartedProcess } from '../src/platform/state/lock-holder.ts';
-export { controlSocket, stateFolder, type StateFolder } from '../src/platform/state/state-folder.ts';
+export { controlSocket, type StateFolder } from '../src/platform/state/state-folder.ts';

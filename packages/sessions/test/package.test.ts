@@ -38,9 +38,15 @@ async function service(t: TestContext): Promise<string> {
   t.after(() => rm(folder, { recursive: true, force: true }));
   const installed = join(folder, 'node_modules/holdfast');
   await mkdir(installed, { recursive: true });
-  const compile = ['--project', 'tsconfig.build.json', '--noCheck', '--outDir', join(installed, 'dist')];
+  const compile = [
+    '--project',
+    'tsconfig.build.json',
+    '--noCheck',
+    '--outDir',
+    join(installed, 'dist/types'),
+  ];
   await run(process.execPath, [tsc, ...compile], { cwd: root, timeout: RUN_MS });
-  for (const path of ['bin', 'package.json'])
+  for (const path of ['dist/library', 'package.json'])
     await cp(join(root, path), join(installed, path), { recursive: true });
   await symlink(join(root, 'node_modules/@types'), join(folder, 'node_modules/@types'));
   await writeFile(join(folder, 'package.json'), '{ "type": "module" }');

@@ -1,6 +1,6 @@
 /**
- * Marks long tests. `npm test` runs one of each kind, while `npm run soak` and `npm run test:kubernetes` set
- * HOLDFAST_SOAK and run all of them. Files with only such tests are named `x.soak.ts`.
+ * Marks long tests. `npm test` runs one of each kind, while `npm run soak` sets
+ * HOLDFAST_SOAK and runs all of them. Files with only such tests are named `x.soak.ts`.
  */
 import { describe, it, type TestContext, type TestOptions } from 'node:test';
 

@@ -1,5 +1,5 @@
 # What CLOUD=1 adds: the programs in cloud/, their objects, and nodes that come and go. README.md describes it.
-NODE_JS=$HERE/../../node_modules/node/bin/node
+NODE_JS=$(node -p process.execPath)
 zone_of() { local zones=(a b c); echo "${zones[($1 - 1) % 3]}"; }
 
 cloud_admission() {

@@ -36,7 +36,7 @@ const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>>
 
 /** These test other people's programs or the test cluster itself, which a change of Holdfast rarely affects, or are benchmarks. */
 const NIGHTLY =
-  /^test\/cluster\/|\/(newer-series|second-series|newer-haproxy|real-servers|experiment|scaling-time|settings-catalog|import-wordpress|corpus|differential|client-test)\.soak\./;
+  /^test\/cluster\/|\/(newer-series|newer-haproxy|real-servers|experiment|scaling-time|settings-catalog|import-wordpress|corpus|differential|client-test)\.soak\./;
 
 /** @param env a count that is set there wins */
 export function countsOf(isNightly: boolean, env: NodeJS.ProcessEnv): Record<string, string> {

@@ -15,7 +15,7 @@ import {
   type RenderContext,
 } from '@holdfast/kubernetes/testing';
 import { appFromData } from '@holdfast/spec/parse';
-import * as commands from '@holdfast/kubernetes/testing';
+import { commandSetOf, migrationCommand } from '@holdfast/kubernetes/testing';
 import * as current from '@holdfast/kubernetes/testing/simulation/rendered';
 import { checkOut, PREVIOUS } from '@holdfast/testing/released';
 
@@ -105,7 +105,7 @@ function asDeployed(objects: readonly Manifest[]): Partial<RenderContext> {
 test('an upgrade from the previous release replaces no instance and repeats no migration', async (t) => {
   await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
-  const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');
+  const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
   for (const spec of SPECS) {
     const before = earlier.rendered(spec, USER_OBJECTS);
     const after = current.rendered(spec, asDeployed(before));
@@ -121,8 +121,11 @@ test('after that upgrade, a migration command does not run again and no service 
   await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
   const objects = 'packages/kubernetes/src/platform/objects';
-  const earlier = await load<typeof current>(old.folder, 'packages/kubernetes/test/simulation/rendered.ts');
-  const { commandSetOf } = await load<typeof commands>(old.folder, `${objects}/command-job.ts`);
+  const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
+  const oldCommands = await load<{ commandSetOf: typeof commandSetOf }>(
+    old.folder,
+    `${objects}/command-job.ts`,
+  );
   const hashing = await load<{ withHashAnnotation: typeof withHashAnnotation }>(
     old.folder,
     `${objects}/resolved-app.ts`,
@@ -131,8 +134,8 @@ test('after that upgrade, a migration command does not run again and no service 
   for (const spec of SPECS.slice(2)) {
     const oldApp = parser.appFromData(spec);
     const app = appFromData(spec);
-    const command = commands.migrationCommand(app) ?? assert.fail('no command');
-    assert.equal(commands.commandSetOf(app, command), commandSetOf(oldApp, command));
+    const command = migrationCommand(app) ?? assert.fail('no command');
+    assert.equal(commandSetOf(app, command), oldCommands.commandSetOf(oldApp, command));
     const first = earlier.prepared(oldApp, USER_OBJECTS).objects.map(({ manifest }) => manifest);
     const [before, after] = [
       earlier.prepared(oldApp, asDeployed(first)),
@@ -169,12 +172,12 @@ test('no hash changes when keys are shuffled', async () => {
     const app = appFromData(spec);
     const { objects } = current.prepared(app, USER_OBJECTS);
     const set = objects.find(({ manifest }) => manifest.kind === 'StatefulSet')?.manifest;
-    const command = commands.migrationCommand(mix(app));
+    const command = migrationCommand(mix(app));
     return [
       objects.map((object) => appliedHash(withHashAnnotation(mix(object)).manifest)),
       serverAnnotation(mix(valueAt(set, 'spec', 'template', 'spec') as PodSpec)),
       revisionHashes(mix(app), current.surroundings(USER_OBJECTS)),
-      command && commands.commandSetOf(mix(app), command),
+      command && commandSetOf(mix(app), command),
     ];
   };
   await fc.assert(

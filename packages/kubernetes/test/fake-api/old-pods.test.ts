@@ -45,11 +45,11 @@ type Render = (spec: object, live?: readonly KubeObject[], restarts?: Record<str
 
 /** Returns a function that renders an App's workloads as that release's controller would, or undefined in a shallow clone. */
 async function rendererOf(t: TestContext, commit: string, version: string): Promise<Render | undefined> {
-  const release = await checkOut(commit, ['src', 'packages/kubernetes/test/simulation', 'package.json']);
+  const release = await checkOut(commit, ['src', 'test/simulation', 'package.json']);
   if (release === undefined) return undefined;
   t.after(() => release[Symbol.asyncDispose]());
   const { rendered } = (await import(
-    join(release.folder, 'packages/kubernetes/test/simulation/rendered.ts')
+    join(release.folder, 'test/simulation/rendered.ts')
   )) as typeof rendering;
   const secret = (name: string): undefined =>
     name === 'outside'
