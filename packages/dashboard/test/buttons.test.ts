@@ -8,7 +8,8 @@ import { test } from 'node:test';
 import { pollUntil } from '@holdfast/base';
 import { commandLine, PLATFORMS, targetOf, type CommandContext } from '@holdfast/cli/testing';
 import { connect } from '@holdfast/client';
-import { controlSocket, stateFolder } from '@holdfast/machine/drills';
+import { stateFolder } from '@holdfast/machine/daemons';
+import { controlSocket } from '@holdfast/machine/drills';
 import {
   leaseFolder,
   listenForControl,

@@ -10,7 +10,7 @@ import { after, test } from 'node:test';
 import { keysOf, UserError, valueAt } from '@holdfast/base';
 import { ENVIRONMENT_KEYS, NO_RESTART_KEYS } from '@holdfast/engine/testing';
 import { digest, revisionHashes } from '@holdfast/kubernetes/testing';
-import { stateFolder } from '@holdfast/machine/drills';
+import { stateFolder } from '@holdfast/machine/daemons';
 import {
   openStateFolder,
   resolveMachineApp,

@@ -1,4 +1,5 @@
 /** Stores the files of a volume. What the previous snapshot has is neither read nor written again. */
+import { ReadableStream } from 'node:stream/web';
 import pLimit from 'p-limit';
 import { OperationError, sha256 } from '@holdfast/base';
 import { counted, megabytes } from '@holdfast/base/text';
