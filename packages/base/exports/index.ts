@@ -1,4 +1,4 @@
-/** Errors, waiting, logging and small helpers without I/O. */
+/** Errors, waiting, logging and small helpers. */
 export { abortable, untilAborted } from '../src/abortable.ts';
 export { unknownContextFlags, withTargetFlags } from '../src/advice.ts';
 export {
@@ -23,7 +23,6 @@ export {
   UserError,
 } from '../src/errors.ts';
 export { GrowingTimeout } from '../src/growing-timeout.ts';
-export { LatestOnly } from '../src/latest-only.ts';
 export { shareInUse, type LimitUse } from '../src/limit-use.ts';
 export { createLogger, logLineAsText, type Log, type Logger, type LogLevel } from '../src/log.ts';
 export { orUndefined, parseJson } from '../src/or-undefined.ts';

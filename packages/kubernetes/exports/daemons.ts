@@ -4,4 +4,3 @@ export { podLease } from '../src/platform/database/pod-lease.ts';
 export { podCheckpoints } from '../src/platform/ledger-checkpoints.ts';
 export { LIVE_PORT } from '../src/platform/objects/own-probes.ts';
 export { ADDRESS_PATH } from '../src/platform/objects/sql-proxy-settings.ts';
-export { AGENT_MOUNTS, AGENT_PORT } from '../src/platform/volumes/agent-protocol.ts';

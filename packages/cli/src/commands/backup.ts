@@ -43,7 +43,7 @@ export function addBackup(addCommand: AddCommand): void {
   addCommand(
     'agent',
     "serve a volume's files to the backup pod",
-    async (c) => (await import('../daemon/volume-agent.ts')).volumeAgent(c),
+    async (c) => (await import('@holdfast/kubernetes/volume-agent')).volumeAgent(c),
     hidden,
   );
   addCommand(

@@ -26,7 +26,7 @@ export function addDaemons(addCommand: AddCommand): void {
     (await withSmallHeap(import('../daemon/agent.ts'))).agent(c),
   );
   add('sql-proxy', "keep the services' database connections open, on a machine", async (c) =>
-    (await withSmallHeap(import('../daemon/sql-proxy.ts'))).sqlProxy(c),
+    (await withSmallHeap(import('@holdfast/machine/sql-proxy'))).sqlProxy(c),
   );
   add('drain', "delay a pod's shutdown until its users have left, as a sidecar", async (c) =>
     (await withSmallHeap(import('@holdfast/kubernetes/sidecar'))).drain(c),

@@ -6,7 +6,7 @@
  * order.
  */
 import { setImmediate } from 'node:timers/promises';
-import { LatestOnly, OperationError, sleep } from '@holdfast/base';
+import { OperationError, sleep } from '@holdfast/base';
 import {
   requestHandoff,
   sendTable,
@@ -18,6 +18,7 @@ import {
 import { TableEncodings } from '@holdfast/sessions/protocol';
 import type { HandoffActivity } from '../observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
+import { LatestOnly } from './latest-only.ts';
 
 /** How long a step waits for the instances that it does not involve to acknowledge a table, in ms. */
 const BROADCAST_WAIT_MS = 250;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
 import { test } from 'node:test';
 import {
   anyScenario,
@@ -10,17 +11,37 @@ import { inSoak } from '@holdfast/testing/soak';
 import { compareVersions, SAMPLE_MS, type Comparison } from './compare.ts';
 import { NO_TRAFFIC, type VersionTraffic } from './traffic.ts';
 
-/** The seeds are fixed, because the goal is a rate: with random ones, some runs would exceed it by chance. */
-const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
+const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? randomInt(2 ** 30));
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => FIRST_SEED + at);
 const HOLD = inSoak(120_000, 30_000);
+const PROMISED_RATE = 1 / 1_000;
 
-test('of 1,000 good releases at most one is rolled back, where a plain threshold rolls back many', (t) => {
-  const results = seeds(1_000).map((seed) => ({ seed, ...simulateRelease(seed, anyScenario(seed, HOLD)) }));
-  const failed = results.filter(({ canary }) => canary.phase !== 'promoted');
-  const plain = results.filter(({ failsThreshold }) => failsThreshold);
-  t.diagnostic(`${failed.length} did not get all users, and ${plain.length} with a threshold`);
-  assert.ok(failed.length <= 1, failed.map(({ seed, canary }) => `${seed}: ${canary.reason}`).join('\n'));
-  assert.ok(plain.length > 50);
+/** Returns the count that a Poisson process with this mean exceeds in fewer than one of a million runs. */
+function mostByChance(mean: number): number {
+  let count = 0;
+  let chance = Math.exp(-mean);
+  for (let tail = 1 - chance; tail > 1e-6; tail -= chance) {
+    count += 1;
+    chance *= mean / count;
+  }
+  return count;
+}
+
+test('good releases are rolled back at a rate of at most one in 1,000, where a plain threshold rolls back many', (t) => {
+  const releases = inSoak(10_000, 1_000);
+  const failed: string[] = [];
+  let failedByThreshold = 0;
+  for (const seed of seeds(releases)) {
+    const { canary, failsThreshold } = simulateRelease(seed, anyScenario(seed, HOLD));
+    if (canary.phase !== 'promoted') failed.push(`seed ${seed}: ${canary.reason}`);
+    if (failsThreshold) failedByThreshold += 1;
+  }
+  t.diagnostic(
+    `${failed.length} of ${releases} did not get all users, and ${failedByThreshold} with a threshold`,
+  );
+  const limit = mostByChance(PROMISED_RATE * releases);
+  assert.ok(failed.length <= limit, failed.join('\n'));
+  assert.ok(failedByThreshold > 4 * limit, 'the limit must catch the plain threshold');
 });
 
 const BUSY = { perSecond: 40, users: 200, anonymous: 0.3, hold: HOLD, hasIncidents: false };
@@ -63,6 +84,7 @@ for (const [name, scenario] of Object.entries<Partial<Scenario>>({
     assert.deepEqual(
       times.filter((seconds) => seconds > 60),
       [],
+      `HOLDFAST_SEED=${FIRST_SEED}`,
     );
   });
 

@@ -8,7 +8,7 @@ import {
   type ProxyControl,
   type ProxyStart,
   type ProxyTarget,
-} from '@holdfast/machine/daemons';
+} from '../platform/database/sql-proxy-control.ts';
 import type { Account } from '@holdfast/mariadb';
 import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/agent';
 import { QueryStore, rankQueries } from '@holdfast/mariadb/activity';

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { LocalVolume, volumeServer } from '@holdfast/backup/volumes';
 import { OperationError, type DaemonContext } from '@holdfast/base';
 import { serveLive } from '@holdfast/base/liveness';
-import { AGENT_MOUNTS, AGENT_PORT, LIVE_PORT } from '@holdfast/kubernetes/daemons';
 import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { LIVE_PORT } from '../platform/objects/own-probes.ts';
+import { AGENT_MOUNTS, AGENT_PORT } from '../platform/volumes/agent-protocol.ts';
 
 /** Runs until it is signalled. */
 export async function volumeAgent({ interrupted }: DaemonContext): Promise<number> {
