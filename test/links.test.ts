@@ -29,7 +29,7 @@ function brokenLinks(file: string, markdown: string): string[] {
 }
 
 test('every relative link and anchor in the Markdown files resolves', () => {
-  const files = globSync(['*.md', '{bench,charts,docs,examples,images,src,test}/**/*.md'], {
+  const files = globSync(['*.md', '{bench,charts,docs,examples,images,packages,e2e,test}/**/*.md'], {
     exclude: ['**/node_modules'],
   });
   assert.ok(files.includes('docs/internals/decisions/README.md'));
@@ -61,7 +61,7 @@ const INDEX = 'docs/README.md';
 const PAGES = globSync('docs/**/*.md', { exclude: [INDEX, 'docs/internals/decisions/*'] });
 
 test('the code and the charts name only pages that exist', () => {
-  const named = globSync(['src/**/*.{ts,tsx}', 'charts/**/*.{yaml,json,tpl,txt}'], {
+  const named = globSync(['packages/*/src/**/*.{ts,tsx}', 'charts/**/*.{yaml,json,tpl,txt}'], {
     exclude: ['**/*.test.ts'],
   }).flatMap((file) => read(file).match(/(?<!\/)docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
   assert.ok(named.length > 0);

@@ -2,7 +2,7 @@
  * Coalesces work by key. One call runs at a time for each key. Values that arrive during a call or the pause after it
  * replace each other, and only the latest is processed.
  */
-import { sleep } from './sleep.ts';
+import { sleep } from '@holdfast/base';
 
 interface Turn<T> {
   readonly latest: T;
