@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
-const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));
+const packages = fileURLToPath(new URL('../../../node_modules', import.meta.url));
 
 /** Text of the example's file and what stands there instead. */
 export type Change = readonly [from: string, to: string];

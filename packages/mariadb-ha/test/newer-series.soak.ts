@@ -11,12 +11,13 @@ import { newerMariadb, secondMariadb } from '@holdfast/testing/second-mariadb';
 
 const { server, tools } = await newerMariadb();
 const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };
+const ENCRYPTION = '../../../e2e/machine/database/encryption.soak.ts';
 
 /** The newest series has every change of the one before it, so that one only gets the tests that start both topologies. */
 const RUNS = [
-  ['11.8', ['faults.soak.ts', 'encryption.test.ts', 'shrink-after-crash.test.ts']],
+  ['11.8', ['faults.soak.ts', ENCRYPTION, 'shrink-after-crash.test.ts']],
   ['11.8', ['galera.soak.ts', 'power-cut.soak.ts', 'topology-change.soak.ts']],
-  ['11.4', ['topology-change.soak.ts', 'encryption.test.ts']],
+  ['11.4', ['topology-change.soak.ts', ENCRYPTION]],
 ] as const;
 
 describe('the replication and Galera guarantees', { concurrency: 2 }, () => {

@@ -1,6 +1,6 @@
 /**
  * The SQL proxy, which keeps an application's connections open while the database's servers change. Each client has one connection
- * to a server at a time. See docs/internals/sql-proxy.md.
+ * to a server at a time. See ../docs/sql-proxy.md.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';

@@ -23,9 +23,8 @@ const NOT_COMMANDS =
 
 /** The files that only one platform runs, and the pages about only one. All others are shared. */
 const PLACES: Readonly<Record<Platform, RegExp>> = {
-  machine:
-    /^src\/(.*\/machine\/|daemon\/local\/|client\/local-|routing\/router\/acme\/)|^docs\/.*\/(tutorial|starting-at-boot)\./,
-  Kubernetes: /^charts\/|^src\/(.*\/kubernetes|kube)\/|^docs\/(.*\/)?kubernetes/,
+  machine: /^packages\/(.*\/)?(machine|acme)\/|^docs\/.*\/(tutorial|starting-at-boot)\./,
+  Kubernetes: /^charts\/|^packages\/(.*\/)?(kubernetes|kube)\/|^docs\/(.*\/)?kubernetes/,
 };
 const NAMED: Readonly<Record<Platform, RegExp>> = {
   machine: /\bmachines?\b/i,
@@ -36,7 +35,7 @@ const HELP = 'docs/reference/command-line.md';
 const PLATFORMS = ['machine', 'Kubernetes'] as const;
 
 function platformOfFile(file: string): Platform | undefined {
-  const name = /^src\/(?:cli|client)\/([\w-]+)\.ts$/.exec(file)?.[1];
+  const name = /^packages\/(?:cli|client)\/src\/([\w-]+)\.ts$/.exec(file)?.[1];
   const command = program.commands.find((one) => one.name() === name);
   return (command && platformOfCommand(command)) ?? PLATFORMS.find((platform) => PLACES[platform].test(file));
 }
@@ -68,7 +67,8 @@ function wrongPlatform(file: string, { text, lead }: Passage, { needs, namesClus
 
 /** Returns each command line in a file, with what is wrong with it. */
 function check(file: string, source: string): { line: string; mistakes: string[] }[] {
-  if (file.startsWith('src/') && !source.includes('holdfast ') && !COMPOSED.includes(file)) return [];
+  if (/^packages\/[^/]+\/src\//.test(file) && !source.includes('holdfast ') && !COMPOSED.includes(file))
+    return [];
   return passagesOf(file, source.replaceAll(NOT_COMMANDS, '')).flatMap((passage) => {
     const report = (line: CommandLine, more: (verdict: Verdict) => string[]) => {
       const verdict = checkLine(line);
@@ -128,14 +128,14 @@ test('a wrong command, flag, argument or platform is caught', () => {
     ['docs/a.md', '## On Kubernetes\n\n## Other\n\nRun `holdfast rollback`.', /only on Kubernetes/],
     ['docs/kubernetes/installation.md', 'Run `holdfast up`.', /only on a machine/],
     ['charts/app/templates/NOTES.txt', 'holdfast metrics --scrape-config', /only on a machine/],
-    ['src/a.ts', "f(/['{]/, 'Run: holdfast backup ' + 'later')", /has no command later/],
-    ['src/a.ts', 'f(`See: holdfast logs ${f({ a: `}` })} --tail`)', /has no flag --tail/],
-    ['src/a.ts', "f(`See: holdfast status${all ? ' --all' : ''}`)", /has no flag --all/],
-    ['src/a.tsx', "f(<p>It's <code>holdfast stats</code></p>)", /has no command stats/],
-    ['src/a.ts', "f('Start it: holdfast up')", /only on a machine/],
-    ['src/client/kubernetes/a.ts', "f('Start it: holdfast up')", /only on a machine/],
-    ['src/client/machine/a.ts', "f('Go back: holdfast rollback')", /only on Kubernetes/],
-    ['src/client/machine/a.ts', "f('See: holdfast open --port 1')", /only on Kubernetes/],
+    ['packages/engine/src/a.ts', "f(/['{]/, 'Run: holdfast backup ' + 'later')", /has no command later/],
+    ['packages/engine/src/a.ts', 'f(`See: holdfast logs ${f({ a: `}` })} --tail`)', /has no flag --tail/],
+    ['packages/engine/src/a.ts', "f(`See: holdfast status${all ? ' --all' : ''}`)", /has no flag --all/],
+    ['packages/engine/src/a.tsx', "f(<p>It's <code>holdfast stats</code></p>)", /has no command stats/],
+    ['packages/engine/src/a.ts', "f('Start it: holdfast up')", /only on a machine/],
+    ['packages/kubernetes/src/a.ts', "f('Start it: holdfast up')", /only on a machine/],
+    ['packages/machine/src/a.ts', "f('Go back: holdfast rollback')", /only on Kubernetes/],
+    ['packages/machine/src/a.ts', "f('See: holdfast open --port 1')", /only on Kubernetes/],
     ['packages/engine/src/controller/problems/find-problems.ts', "f('backup lists')", /has no command lists/],
   ];
   for (const [file, text, mistake] of broken)

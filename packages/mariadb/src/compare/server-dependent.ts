@@ -1,7 +1,7 @@
 /**
  * Decides from its text whether a statement can store other values on each server that runs it. MariaDB replicates and
  * logs schema changes as text, and everything else as rows, so only an ALTER TABLE that computes values for existing
- * rows can. When in doubt, a statement counts as dependent. `test/database/server-dependent/` checks the answers
+ * rows can. When in doubt, a statement counts as dependent. `e2e/machine/server-dependent/` checks the answers
  * against real servers. Pure.
  */
 import { usualEscapes, type Escapes } from '../sql/lexer.ts';
