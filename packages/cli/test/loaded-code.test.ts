@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { program } from '@holdfast/testing/programs';
 
 /** A text that only the code of each library has. */
-const LIBRARIES = { mysql2: 'POOL_NOEXIST', yaml: 'BAD_SCALAR_START', 'prom-client': 'Invalid metric name' };
+const LIBRARIES = { mysql2: 'POOL_NOEXIST', yaml: 'BAD_SCALAR_START' };
 
 const REPORT_LOADS = `
   import { registerHooks } from 'node:module';
@@ -38,5 +38,5 @@ test('status and the processes in every pod load neither the parser nor the data
   for (const command of ['status', 'sidecar', 'sql-proxy'])
     assert.deepEqual(librariesOf(command), [], command);
   assert.deepEqual(librariesOf('up --dry-run'), ['yaml']);
-  assert.deepEqual(librariesOf('controller'), ['mysql2', 'prom-client', 'yaml']);
+  assert.deepEqual(librariesOf('controller'), ['mysql2', 'yaml']);
 });

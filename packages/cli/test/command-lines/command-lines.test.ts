@@ -14,7 +14,15 @@ const FILES = globSync(
     '{packages,e2e}/*/{,docs/}*.md',
     'charts/**/*.{yaml,json,tpl,txt}',
   ],
-  { exclude: ['**/node_modules', '**/.holdfast', '**/*.test.ts', 'packages/cli/src/completion.ts'] },
+  {
+    exclude: [
+      '**/node_modules',
+      '**/.holdfast',
+      '**/*.test.ts',
+      'packages/testing/**',
+      'packages/cli/src/completion.ts',
+    ],
+  },
 );
 
 /** Texts in which `holdfast` is followed by a word, but is not the program. */
