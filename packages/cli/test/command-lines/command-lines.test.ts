@@ -105,7 +105,7 @@ test('every command line in a message or the manual exists, with its flags, on t
 
 test('command lines are found in every kind of file', (t) => {
   const least = {
-    'src/': 200,
+    'packages/': 200,
     'packages/dashboard/src/': 2,
     'packages/client/src/operations.ts': 3,
     'packages/engine/src/controller/problems/': 9,

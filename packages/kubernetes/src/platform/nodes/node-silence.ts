@@ -143,7 +143,10 @@ function isSilent({ witnessed }: Readonly<WatchedNode>): boolean {
   return witnessed > SILENT_ROUNDS;
 }
 
-/** Without a majority, a suspicion is dropped and a verdict stands still. */
+/**
+ * Counts one more round without an answer. An observer that does not hear a majority may be the isolated one, so it starts the count
+ * again for a node that is only suspected. A node that is already silent stays so, but its silence does not grow.
+ */
 function counted(last: Readonly<WatchedNode>, hearsMajority: boolean): Omit<WatchedNode, 'heard'> {
   const alone = isSilent(last) ? last.witnessed : 0;
   return { rounds: last.rounds + 1, witnessed: hearsMajority ? last.witnessed + 1 : alone };
