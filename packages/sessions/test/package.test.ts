@@ -70,6 +70,6 @@ test('another project can use holdfast/session and holdfast/ledger, with their t
   const failed = await run(process.execPath, check, { cwd, timeout: RUN_MS }).catch(
     (error: unknown) => error,
   );
-  const errors = (failed as { readonly stdout: string }).stdout.match(/^types\.ts\(\d+,\d+\)/gm);
+  const errors = (failed as { readonly stdout: string }).stdout.match(/^\S+\(\d+,\d+\)/gm);
   assert.deepEqual(errors, ['types.ts(3,14)'], 'only what is wrong is wrong');
 });

@@ -120,7 +120,7 @@ test('an upgrade from the previous release replaces no instance and repeats no m
 test('after that upgrade, a migration command does not run again and no service is applied again', async (t) => {
   await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
-  const objects = 'packages/kubernetes/src/platform/objects';
+  const objects = 'src/platform/kubernetes/objects';
   const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
   const oldCommands = await load<{ commandSetOf: typeof commandSetOf }>(
     old.folder,
