@@ -26,6 +26,7 @@ export default defineConfig({
     'typescript/no-unsafe-never': 'off',
     'holdfast/package-imports': 'error',
     'holdfast/one-assignment': 'error',
+    'holdfast/no-hidden-statement': 'error',
     'no-sequences': ['error', { allowInParentheses: false }],
     'no-unused-expressions': ['error', { allowShortCircuit: false, allowTernary: false }],
     // A lower limit makes people hide branches in expressions.

@@ -10,6 +10,8 @@ interface Node {
   readonly value?: unknown;
   readonly elements?: readonly (Node | null)[];
   readonly expression?: Node;
+  readonly operator?: string;
+  readonly argument?: Node | null;
   readonly id?: Node;
   readonly init?: Node | null;
   readonly left?: Node;
@@ -53,11 +55,26 @@ function oneAssignment(context: Context): Visitors {
   };
 }
 
+/** Forbids `return void f()` and `void (a = b)`, which hide a statement in an expression. `void f()` may still mark a floating promise. */
+function noHiddenStatement(context: Context): Visitors {
+  const message = 'Write this as a statement.';
+  const statements = ['AssignmentExpression', 'AwaitExpression', 'ConditionalExpression', 'LogicalExpression'];
+  return {
+    ReturnStatement(node) {
+      if (node.argument?.operator === 'void') context.report({ node, message });
+    },
+    UnaryExpression(node) {
+      if (node.operator === 'void' && statements.includes(node.argument?.type ?? '')) context.report({ node, message });
+    },
+  };
+}
+
 // oxlint-disable-next-line import/no-default-export -- oxlint reads a plugin from the default export.
 export default {
   meta: { name: 'holdfast' },
   rules: {
     'package-imports': { create: packageImports },
     'one-assignment': { create: oneAssignment },
+    'no-hidden-statement': { create: noHiddenStatement },
   },
 };

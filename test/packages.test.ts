@@ -154,7 +154,7 @@ test('an import past an entry point, of an undeclared package or of test code is
 
 test("the linter applies the project's own rules", () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-lint-'));
-  const rules = { 'holdfast/package-imports': 'error', 'holdfast/one-assignment': 'error' };
+  const rules = { 'holdfast/package-imports': 'error', 'holdfast/one-assignment': 'error', 'holdfast/no-hidden-statement': 'error' };
   const config = {
     categories: { correctness: 'off' },
     jsPlugins: [join(ROOT, 'scripts/lint-rules.ts')],
@@ -165,10 +165,11 @@ test("the linter applies the project's own rules", () => {
     `import '${relative(folder.path, ROOT)}/packages/base/src/errors.ts';`,
     'let [a, b] = [1, 2];',
     '[a, b] = [b, a];',
+    'void (a && b);',
     'const [first] = [...new Set([a])];',
   ];
   writeFileSync(join(folder.path, 'a.ts'), lines.join('\n'));
   const options = { cwd: folder.path, encoding: 'utf8' } as const;
   const { stdout } = spawnSync(join(ROOT, 'node_modules/.bin/oxlint'), ['--format=unix'], options);
-  assert.deepEqual(stdout.match(/^a\.ts:\d+/gm)?.toSorted(), ['a.ts:1', 'a.ts:2', 'a.ts:3']);
+  assert.deepEqual(stdout.match(/^a\.ts:\d+/gm)?.toSorted(), ['a.ts:1', 'a.ts:2', 'a.ts:3', 'a.ts:4']);
 });

@@ -52,9 +52,9 @@ import { endInitialDataHold } from '../platform/database/initial-data-hold.ts';
 
 interface Destination extends AppFolder {
   readonly isRunning: boolean;
-  /** It is a staging copy, which gets neither the user's secrets nor, unasked, a key with which it could sign for the original. */
+  /** The restore makes a staging copy. That gets none of the user's secrets, and the original's signing key only if the user asks for it. */
   readonly isCopy: boolean;
-  /** It goes on writing to the archive. */
+  /** The restored installation continues writing to the same archive. */
   readonly continues: boolean;
 }
 
@@ -235,7 +235,7 @@ function stillRunning({ root }: StateFolder): UserError {
   );
 }
 
-/** A state folder that was lost had the secret with the credentials, so the shell's stand in for it. */
+/** The store's credentials were a secret in the lost state folder, so they are taken from the shell's variables instead. */
 async function sourceOf(
   app: App,
   own: AppFolder,
@@ -265,7 +265,7 @@ async function sourceOf(
   return { settings, env };
 }
 
-/** Gives the installation the key with which it continues the archive. Its present key is kept first. */
+/** Gives the installation the key with which it continues the archive. Its present key is saved before that. */
 async function writeKey(
   state: StateFolder,
   saved: ApplicationState | null,

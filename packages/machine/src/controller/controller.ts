@@ -50,7 +50,7 @@ const BUSY_INTERVAL = 100;
 const IDLE_INTERVAL = 2_000;
 /** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
-/** A reconciliation that has run for this many ms no longer vouches for the status. A router that hangs delays one by 5 s. */
+/** Once a reconciliation has run for this many ms, the status counts as stale. A router that hangs delays one by 5 s. */
 const STALLED_AFTER = 12_000;
 
 type PlannedStep = ReleaseStep | MachineStep;

@@ -103,7 +103,7 @@ async function nodeChoice(
     ofController: target.env['HOLDFAST_PLATFORM'] === undefined ? platformsOf(untainted) : [],
     live: live?.spec,
     isMixed: platformsOf([...untainted, ...usable]).length > 1,
-    // A new selector would replace the pods of an App that runs well without it.
+    // Adding a node selector would replace the pods of an App that runs well without one.
     selectsNodes: live === undefined || architectureIn(live.spec) !== undefined,
   };
 }
@@ -192,7 +192,7 @@ async function tryUnbuilt(
   if (controller.action !== 'keep' || ofNamespace.length > 0) return;
   const { ref, spec } = await bundleOf(await asDeployed(file, live), cluster.namespace);
   await tryApply(cluster.client, { ref, spec, force }).catch((error: unknown) => {
-    // A policy may object only to the placeholder of an image.
+    // An admission policy may have refused only the placeholder that stands for an image which is not built yet.
     if (!/webhook|AdmissionPolicy/.test(messageOf(error))) throw error;
   });
 }

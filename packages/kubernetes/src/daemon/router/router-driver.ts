@@ -55,7 +55,7 @@ const UNSETTLED_INTERVAL_MS = 200;
 const RETRY_DELAY_MS = 1_000;
 /** How long the peers may take to add a new router, in ms. */
 const PEER_WAIT_MS = 15_000;
-/** The same for a router that they already knew before its HAProxy died, in ms. */
+/** How long the peers may take to reconnect to a router whose HAProxy has restarted, in ms. */
 const PEER_WAIT_AFTER_RESTART_MS = 1_000;
 /** How long a starting router waits for missing owners before it serves without them, in ms. */
 export const OWNER_WAIT_MS = 5_000;
@@ -69,7 +69,7 @@ const RELEASE_TIMEOUT_MS = 2_500;
 /** No iteration takes this many ms, even if every request in it times out. */
 const STALLED_AFTER_MS = 120_000;
 const POLL = 200;
-/** How long no new connection must arrive, in ms. Nodes may learn of the shutdown late. */
+/** A stopping router waits until no new connection has arrived for this many ms, because nodes may learn of the shutdown late. */
 const QUIET = 2_000;
 const NOBODY: ReadonlySet<number> = new Set();
 
@@ -146,7 +146,7 @@ export class RouterDriver {
     return this.#complete;
   }
 
-  /** Says so if HAProxy does not respond. */
+  /** Returns a description of the problem if HAProxy does not respond. */
   get problems(): readonly string[] {
     return this.#process.hangs.problems;
   }
@@ -318,7 +318,7 @@ export class RouterDriver {
     const structure = this.#structure(view);
     await this.#changes.reload(structure, signal);
     this.#deps.log(`reloaded with generation ${structure.spec.generation}`);
-    // A worker that had not synced passes nothing on. It had no entries either, so the new one need not wait.
+    // A worker that had not synced its stick tables has no entries to hand over, so the new worker need not wait for it.
     if (!learned && !isPinning) await this.pins.declareKnown(signal);
     return 0;
   }

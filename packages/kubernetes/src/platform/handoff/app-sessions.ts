@@ -264,7 +264,7 @@ export class AppSessions {
     const giveUp = performance.now() + TERMINATION_WAIT_MS;
     while (this.#polled.length > 0 && performance.now() < giveUp) {
       const heard = await this.#poll();
-      // The address of a pod that is gone refuses nothing, so only the instances that respond count.
+      // A connection to a deleted pod hangs instead of being refused, so only the instances that respond count.
       const answers = this.#polled.flatMap(({ id }) => heard.get(id)?.answer ?? []);
       const isGone = ({ id }: PolledPod): boolean => heard.get(id)?.isRefused === true;
       if (answers.length > 0 ? answers.every(({ leaving }) => leaving) : this.#polled.every(isGone)) {

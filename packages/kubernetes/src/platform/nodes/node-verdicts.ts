@@ -5,7 +5,7 @@
 import type { CoordinationLease } from '@holdfast/kube/controllers';
 
 export interface NodeVerdicts {
-  /** For how many ms each node has not answered, unless it has contradicted that. Its pods are withdrawn. */
+  /** The silent nodes, with the ms since their last answer. Their pods are withdrawn. A node that renews its Lease is not among them. */
   readonly silent: ReadonlyMap<string, number>;
   /** The silent nodes that have also missed a renewal. Only their pods may be deleted. */
   readonly dead: ReadonlySet<string>;
@@ -19,18 +19,18 @@ export const NO_VERDICTS: NodeVerdicts = { silent: new Map(), dead: new Set(), b
 const TIMING = {
   /** A renewal counts as missed when it is this late. */
   late: 5_000,
-  /** Of the time between two reads, at most this counts. An API server that cannot be read may take no renewals either. */
+  /** A longer gap between two reads counts as only this long, because an API server that we cannot read may not accept renewals either. */
   gap: 2_000,
-  /** Without a readable Lease, silence counts for this long. By then Kubernetes has given its own verdict. */
+  /** If a node's Lease cannot be read, it counts as silent for at most this long. By then Kubernetes has marked a dead node itself. */
   unconfirmed: 60_000,
 } as const;
-/** A kubelet renews its Lease after this part of its duration. */
+/** A kubelet renews its Lease when this fraction of the Lease's duration has passed. */
 const RENEWAL_FRACTION = 0.25;
 
 interface Heartbeat {
   readonly version: string | undefined;
   readonly readAt: number;
-  /** The node was silent when this read began, so a later version is not from before its death. */
+  /** The node was already silent when this read began. A later version of the Lease therefore proves that it is alive. */
   readonly wasSilent: boolean;
   readonly unchangedFor: number;
   readonly isOverdue: boolean;

@@ -217,7 +217,7 @@ function rolloutOf(input: ApplicationInput, service: Service, facts: RolloutFact
     .of<Pod>('Pod', input)
     .filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
   const lost = heldSuccessor(pods, view);
-  // A workload without replicas looks complete.
+  // Kubernetes reports the rollout of a workload without replicas as complete, so that must be ruled out first.
   if (isWaiting)
     return { ...rollout, state: 'changing', problem: lost ?? 'waits until its old instances have stopped' };
   return lost === undefined || rollout.state === 'complete' ? rollout : { ...rollout, problem: lost };
@@ -369,7 +369,7 @@ function volumeWarningsOf(
   return warnings.length === 0 ? {} : { warnings };
 }
 
-/** A single server keeps serving for as long as a failed check or a missing zone holds back its change to several. */
+/** A failed check or a missing zone can hold back a change from one server to several. The single server keeps serving meanwhile. */
 function servesAlone(input: ApplicationInput, trial: DatabaseObservation['trial']): boolean {
   if (input.desired.app.database?.topology === 'single') return true;
   if (singleWaitsForZones(input.desired.app, input.view, input)) return true;

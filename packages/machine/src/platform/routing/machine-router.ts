@@ -142,7 +142,7 @@ export class MachineRouter {
       throw taken === undefined ? error : new OperationError(taken, { cause: error });
     });
     this.#releaseFixedPorts();
-    // Another address or port may be what a challenge needed.
+    // An ACME challenge that has failed may succeed on the new address or port.
     this.retry();
     const { structure, routerPort: port, tlsPort } = prepared;
     await this.#deps.table.update(ROUTER, { structure, port, tlsPort });
