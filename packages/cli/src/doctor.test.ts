@@ -32,13 +32,13 @@ const FILES: Readonly<Record<string, object>> = {
 };
 
 function check(text: string, isCluster: boolean): { items: ChecklistItem[]; printed: string[] } {
-  const { app, data } = parseMergedApp([{ name: 'holdfast.yaml', text }]);
+  const { app, spec } = parseMergedApp([{ name: 'holdfast.yaml', text }]);
   const items = productionChecklist(app, { isCluster, flags: '' });
   return {
     items,
     printed: fileLines(
       items.flatMap(({ settings = [] }) => settings),
-      data,
+      spec,
     ).map(renderLines),
   };
 }

@@ -11,7 +11,13 @@ import { Progress } from '../src/display/progress.ts';
 function ready(image: string, instances: object[] = []): AppStatus {
   const services = [{ name: 'web', stateful: true, wanted: 1, ready: 1, instances }];
   const status = { observedGeneration: 1, conditions: [{ type: 'Ready', status: 'True' }], services };
-  return statusOfApp({ apiVersion: '', kind: 'App', metadata: { name: 'shop' }, spec: { image }, status });
+  return statusOfApp({
+    apiVersion: '',
+    kind: 'App',
+    metadata: { name: 'shop' },
+    spec: { name: 'shop', services: { web: { image } } },
+    status,
+  });
 }
 
 function following(statuses: AppStatus[]): Promise<AppStatus | undefined> {

@@ -54,7 +54,7 @@ for (const series of ALL_SERIES)
       innodb_io_capacity: '5000',
       thread_handling: 'pool-of-threads',
     });
-    assert.deepEqual(refusedSettings({ database: { settings: COMMONLY_TUNED } }), []);
+    assert.deepEqual(refusedSettings({ settings: COMMONLY_TUNED }), []);
     await check(COMMONLY_TUNED);
     // A switch may need more than an empty server has only when it is turned on.
     const switches = allowed.filter(([name]) => booleans.has(name) && !needsRestart(name));

@@ -61,3 +61,5 @@ export { requireSharedStore, requireSiteKey } from '../src/site-checks.ts';
 export { tlsSecrets } from '../src/tls-secrets.ts';
 export { describeUnprotected, volumesWithoutBackup } from '../src/unprotected-volumes.ts';
 export { hasOwnVolumes, isUsedByMany, stopsForRestore } from '../src/volumes.ts';
+export type { AppSpec, ServiceSpec } from '../src/schema/app-schema.ts';
+export type { SpecPath } from '../src/validation/rule-findings.ts';

@@ -9,7 +9,7 @@ export { withPageText } from '../src/maintenance-page.ts';
 export { parseFile, type Validated } from '../src/parse-file.ts';
 export { appFromData, parseApp, parseMergedApp } from '../src/parse.ts';
 export { unlessEmpty } from '../src/to-service.ts';
-export { defaultDatabaseName, MAX_COMBINED_NAME_LENGTH } from '../src/validation/cross-field.ts';
+export { defaultDatabaseName, MAX_COMBINED_NAME_LENGTH } from '../src/names.ts';
 export type { ValidationFinding } from '../src/validation/finding.ts';
 export { schemaFindings, type FileKind } from '../src/validation/schema-findings.ts';
 export { readYaml } from '../src/yaml-text.ts';

@@ -23,9 +23,9 @@ export interface NamedText {
 export function parseFile<Value>(
   text: string,
   fileName: string,
-  judge: (data: unknown) => Validated<Value>,
+  validate: (data: unknown) => Validated<Value>,
 ): Value {
-  return parseFiles([{ name: fileName, text }], judge);
+  return parseFiles([{ name: fileName, text }], validate);
 }
 
 /**
@@ -34,7 +34,7 @@ export function parseFile<Value>(
  */
 export function parseFiles<Value>(
   files: readonly NamedText[],
-  judge: (data: unknown) => Validated<Value>,
+  validate: (data: unknown) => Validated<Value>,
 ): Value {
   const layers = files.map(({ name, text }) => ({ file: name, yaml: readYaml(text) }));
   const sorted = (problems: readonly FileProblem[]): FileProblem[] =>
@@ -50,7 +50,7 @@ export function parseFiles<Value>(
   const data = layers
     .map(({ yaml }) => yaml.data)
     .reduce((base, over) => (over === null ? base : mergeValues(base, over)));
-  const { value, findings } = judge(data);
+  const { value, findings } = validate(data);
   const problems = [...textProblems, ...findings.map((finding) => locate(finding, layers))];
   if (value === undefined || problems.length > 0) throw new FileError(sorted(problems));
   return value;

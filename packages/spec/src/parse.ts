@@ -4,12 +4,12 @@ import { formatPath } from './file-error.ts';
 import { unsteadyTime } from './jobs/ticks.ts';
 import type { App, ScheduledJob } from './model.ts';
 import { parseFile, parseFiles, type NamedText, type Validated } from './parse-file.ts';
-import { appFileSchema } from './schema/app-schema.ts';
+import { appFileSchema, type AppSpec } from './schema/app-schema.ts';
 import { toApp } from './to-app.ts';
-import { crossFieldFindings, unknownService } from './validation/cross-field.ts';
+import { crossFieldFindings } from './validation/cross-field.ts';
+import { draftOf } from './validation/draft.ts';
 import type { ValidationFinding } from './validation/finding.ts';
-import { badReferences } from './validation/references.ts';
-import { routingFindings } from './validation/routing-rules.ts';
+import { unknownService, type RuleFinding } from './validation/rule-findings.ts';
 import { schemaFindings } from './validation/schema-findings.ts';
 import { serviceFindings } from './validation/service-rules.ts';
 
@@ -18,13 +18,13 @@ import { serviceFindings } from './validation/service-rules.ts';
  * @throws FileError with every problem, in the order of the file
  */
 export function parseApp(text: string, fileName: string): App {
-  return parseFile(text, fileName, judge);
+  return parseFile(text, fileName, validate).app;
 }
 
-/** A valid application, and the data that its files add up to. */
-export interface MergedApp {
+/** A valid application, as a model and as it was written. */
+export interface ParsedApp {
   readonly app: App;
-  readonly data: Readonly<Record<string, unknown>>;
+  readonly spec: AppSpec;
 }
 
 /**
@@ -35,12 +35,10 @@ export interface MergedApp {
 export function parseMergedApp(
   files: readonly NamedText[],
   check: (app: App) => ValidationFinding[] = () => [],
-): MergedApp {
+): ParsedApp {
   return parseFiles(files, (data) => {
-    const { value: app, findings } = judge(data);
-    return app === undefined
-      ? { findings }
-      : { value: { app, data: data as MergedApp['data'] }, findings: check(app) };
+    const { value, findings } = validate(data);
+    return value === undefined ? { findings } : { value, findings: check(value.app) };
   });
 }
 
@@ -49,28 +47,28 @@ export function parseMergedApp(
  * @throws UserError with one line per problem, such as `services.web.stop: expected ...`
  */
 export function appFromData(data: unknown): App {
-  const { value, findings } = judge(data);
-  if (value !== undefined && findings.length === 0) return value;
+  const { value, findings } = validate(data);
+  if (value !== undefined) return value.app;
   const lines = findings.map(({ path, message }) => `${formatPath(path)}: ${message}`);
   throw new UserError([...new Set(lines)].join('\n'));
 }
 
-function judge(data: unknown): Validated<App> {
+function validate(data: unknown): Validated<ParsedApp> {
   const result = appFileSchema.safeParse(data);
   const findings = [
     ...(result.success ? [] : schemaFindings(result.error.issues, data)),
-    ...crossFieldFindings(data),
-    ...badReferences(data),
-    ...routingFindings(data),
+    ...crossFieldFindings(draftOf(data)),
   ];
   if (!result.success || findings.length > 0) return { findings };
-  const value = toApp(result.data);
-  const ofModel = [...serviceFindings(value, data), ...jobFindings(value)];
-  return ofModel.length === 0 ? { value, findings } : { findings: ofModel };
+  const app = toApp(result.data);
+  // The schema has accepted the data.
+  const spec = data as AppSpec;
+  const ofModel = [...serviceFindings(app, spec), ...jobFindings(app)];
+  return ofModel.length === 0 ? { value: { app, spec }, findings } : { findings: ofModel };
 }
 
 /** The rules for `jobs` that span keys. They read the model, so they run only after the schema has passed. */
-function jobFindings({ jobs = [], services }: App): ValidationFinding[] {
+function jobFindings({ jobs = [], services }: App): RuleFinding[] {
   const names = services.map(({ name }) => name);
   return jobs.flatMap((job) => [
     ...(names.includes(job.service)
@@ -81,7 +79,7 @@ function jobFindings({ jobs = [], services }: App): ValidationFinding[] {
 }
 
 /** Kubernetes would skip such a run in spring, and run it twice in autumn. */
-function checkDaylightSaving(job: ScheduledJob): ValidationFinding[] {
+function checkDaylightSaving(job: ScheduledJob): RuleFinding[] {
   const time = unsteadyTime(job);
   if (time === undefined) return [];
   const expected = 'another hour, or timeZone: UTC';

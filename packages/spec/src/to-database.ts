@@ -6,7 +6,7 @@ import type { Database, ExternalDatabase, ManagedDatabase } from './model.ts';
 import type { AppFile } from './schema/app-schema.ts';
 import { toPlacement, toResources } from './to-placement.ts';
 import { toSource, unlessEmpty } from './to-service.ts';
-import { defaultDatabaseName } from './validation/cross-field.ts';
+import { defaultDatabaseName } from './names.ts';
 
 /** The default number of servers: a primary, a standby, and a replica that can replace the standby. */
 const SERVERS = 3;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { mergeValues } from './parse-file.ts';
-import { parseMergedApp, type MergedApp } from './parse.ts';
+import { parseMergedApp, type ParsedApp } from './parse.ts';
 
 const BASE = `name: shop
 services:
@@ -12,14 +12,14 @@ services:
 smoke: [{ path: /a }, { path: /b }]
 `;
 
-function merged(base: string, ...values: string[]): MergedApp {
+function merged(base: string, ...values: string[]): ParsedApp {
   const files = values.map((text, index) => ({ name: `${index + 1}.yaml`, text }));
   return parseMergedApp([{ name: 'holdfast.yaml', text: base }, ...files]);
 }
 
 test('later files win, maps are merged, lists are replaced, and null removes a key', () => {
   const first = 'services: { web: { image: "web:2", env: { DEBUG: null } } }\nsmoke: [{ path: /c }]';
-  assert.deepEqual(merged(BASE, first, '# nothing', 'services: { web: { image: "web:3" } }').data, {
+  assert.deepEqual(merged(BASE, first, '# nothing', 'services: { web: { image: "web:3" } }').spec, {
     name: 'shop',
     services: { web: { image: 'web:3', env: { MODE: { value: 'test' } } } },
     smoke: [{ path: '/c' }],

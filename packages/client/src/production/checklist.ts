@@ -1,11 +1,11 @@
 /** What a production installation should have, and the values that give it that. Pure. */
 import { isBucket } from '@holdfast/backup/options';
 import { listed } from '@holdfast/base/text';
-import type { App, ManagedDatabase, Router, Service } from '@holdfast/spec';
+import type { App, ManagedDatabase, Router, Service, SpecPath } from '@holdfast/spec';
 import type { Finding } from '../finding.ts';
 
 /** A value and the path of its key in the file. */
-export type Setting = readonly [path: readonly string[], value: unknown];
+export type Setting = readonly [path: SpecPath, value: unknown];
 
 export interface ChecklistItem extends Finding {
   readonly settings?: readonly Setting[];
@@ -128,7 +128,7 @@ function backups({ name, backup }: App, { isCluster, flags }: Installation): Che
       : lacks(
           'backup',
           `${backup.to} is ${where}`,
-          Object.entries(bucket).map(([key, value]) => [['backup', key], value]),
+          (Object.keys(bucket) as (keyof typeof bucket)[]).map((key) => [['backup', key], bucket[key]]),
           first + remedy,
         ),
     backup.verify === undefined
@@ -140,7 +140,7 @@ function backups({ name, backup }: App, { isCluster, flags }: Installation): Che
 /** The CPU request is a pod's share of a busy node. A database that gets less than its clients misses its heartbeats there. */
 function requests({ services }: App, database: ManagedDatabase | undefined): ChecklistItem {
   const settings = services.flatMap(({ name, resources: { cpu, memory, limits } = {} }): Setting[] => {
-    const at = ['services', name, 'resources'];
+    const at = ['services', name, 'resources'] as const;
     return [
       ...(cpu === undefined ? [[[...at, 'cpu'], `${Math.min(250, limits?.cpu ?? 250)}m`] as const] : []),
       ...(memory === undefined
@@ -217,7 +217,7 @@ function tls({ name, router }: App, { isCluster, flags }: Installation): Checkli
   if ((isCluster && gateway !== undefined) || trustedProxies?.[0] !== undefined)
     return advice(lacks('TLS', 'left to the proxy or Gateway in front, which was not checked', []));
   const secret = `${name}-tls`;
-  const path =
+  const path: SpecPath =
     isCluster && ingress !== undefined ? ['router', 'ingress', 'tls'] : ['router', 'tls', 'secret'];
   const commands = ['tls.crt', 'tls.key'].map(
     (key) => `holdfast secret set ${secret} ${key}${flags} < ${key}`,

@@ -27,7 +27,7 @@ function withoutSettings(item: ChecklistItem): Finding {
  */
 export async function productionReport(target: Target): Promise<ProductionReport> {
   const { file } = await locateApp(target.app, target.cwd);
-  const { app, data } = parseMergedApp(await readTexts([file, ...(target.values ?? [])], target.cwd));
+  const { app, spec } = parseMergedApp(await readTexts([file, ...(target.values ?? [])], target.cwd));
   const isCluster = await onPlatform(target, { machine: async () => false, cluster: async () => true });
   const items = productionChecklist(app, { isCluster, flags: targetFlags(target) });
   // The checklist says more about the backup. A key that exists only in the installation is lost with it.
@@ -43,7 +43,7 @@ export async function productionReport(target: Target): Promise<ProductionReport
     findings: [...usual, ...key, ...items.map(withoutSettings)],
     add: fileLines(
       items.flatMap(({ settings = [] }) => settings),
-      data,
+      spec,
     ),
   };
 }

@@ -3,7 +3,19 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { entriesOf, orUndefined, UserError, valueAt } from '@holdfast/base';
+import type { AppSpec, ServiceSpec } from '@holdfast/spec';
 import { loadProject } from '../compose/project/load-project.ts';
+
+/** The files are not validated, so their keys are read by name. */
+const KEYS = {
+  environments: 'environments',
+  services: 'services',
+  database: 'database',
+  notify: 'notify',
+  env: 'env',
+  envFrom: 'envFrom',
+  files: 'files',
+} satisfies Record<string, keyof AppSpec | keyof ServiceSpec>;
 
 const PROJECT_FILE = /^((docker-)?compose\b.*|holdfast\b.*)\.ya?ml$/;
 
@@ -22,7 +34,7 @@ export async function namedSecrets(folder: string, ...specs: readonly unknown[])
   const files = await Promise.all(
     (await readdir(folder)).filter((name) => PROJECT_FILE.test(name)).map(parse),
   );
-  const values = files.flatMap((file) => valuesOf(valueAt(file, 'environments'), 'values').flat());
+  const values = files.flatMap((file) => valuesOf(valueAt(file, KEYS.environments), 'values').flat());
   // Only the whole project has `include`, `extends` and variables resolved.
   const project = await loadProject({ folder, shell: {}, read }).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
@@ -33,15 +45,17 @@ export async function namedSecrets(folder: string, ...specs: readonly unknown[])
 
 /** Takes a Compose file, a `holdfast.yaml` or a values file. Other mounted files are configuration. */
 function secretsIn(file: unknown): string[] {
-  const ofServices = entriesOf(valueAt(file, 'services')).flatMap(([, service]) => [
+  const ofServices = entriesOf(valueAt(file, KEYS.services)).flatMap(([, service]) => [
     ...[valueAt(service, 'env_file')].flat().map((one) => valueAt(one, 'path') ?? one),
-    ...[valueAt(service, 'envFrom')].flat().map((one) => valueAt(one, 'file')),
-    ...valuesOf(valueAt(service, 'env'), 'file'),
-    ...entriesOf(valueAt(service, 'files')).map(([path, source]) =>
+    ...[valueAt(service, KEYS.envFrom)].flat().map((one) => valueAt(one, 'file')),
+    ...valuesOf(valueAt(service, KEYS.env), 'file'),
+    ...entriesOf(valueAt(service, KEYS.files)).map(([path, source]) =>
       dirname(join('/', path)) === '/run/secrets' ? valueAt(source, 'file') : undefined,
     ),
   ]);
-  const others = ['secrets', 'database', 'notify'].flatMap((key) => valuesOf(valueAt(file, key), 'file'));
+  const others = ['secrets', KEYS.database, KEYS.notify].flatMap((key) =>
+    valuesOf(valueAt(file, key), 'file'),
+  );
   return texts([...ofServices, ...others]);
 }
 

@@ -7,11 +7,10 @@ import { fetchFromPod, RESOURCE_TYPES } from '@holdfast/kube';
 import { migratorUser } from '@holdfast/mariadb';
 import type { AgentActivity } from '@holdfast/mariadb-ha/agent';
 import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '@holdfast/mariadb/activity';
-import { appFromData } from '@holdfast/spec/parse';
 import { accountsSecret } from '../platform/objects/database-objects.ts';
 import { PORTS } from '../platform/objects/names.ts';
 import type { Secret } from '../platform/observe/kinds.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition, type Definition } from './read-definition.ts';
 import { listPods } from './app-pods.ts';
 import { statusOfApp } from './app-status.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
@@ -29,7 +28,7 @@ export async function clusterActivity(target: Target): Promise<ActivityAccess> {
   const app = await findClusterApp(target);
   return {
     servers: async () =>
-      (await agentsOf(app, target)).map(({ id, isPrimary, within }) => ({
+      (await agentsOf(app, await readDefinition(app), target)).map(({ id, isPrimary, within }) => ({
         id,
         isPrimary,
         connections: () => within(TIMEOUT.read).connections(),
@@ -45,8 +44,9 @@ export async function clusterActivity(target: Target): Promise<ActivityAccess> {
       return (host) => names.get(host.replace(/:\d+$/, ''));
     },
     async queries(request) {
-      requireStatistics(appFromData((await readApp(app.client, app.ref)).spec));
-      const agents = (await agentsOf(app, target)).map(({ within }) => within(TIMEOUT.read));
+      const definition = await readDefinition(app);
+      requireStatistics(definition.app);
+      const agents = (await agentsOf(app, definition, target)).map(({ within }) => within(TIMEOUT.read));
       const starts = await Promise.allSettled(
         agents.map(async (agent) => ({ agent, since: await agent.recordsSince() })),
       );
@@ -61,9 +61,11 @@ export async function clusterActivity(target: Target): Promise<ActivityAccess> {
   };
 }
 
-async function agentsOf({ client, ref }: ClusterApp, { interrupted }: Target): Promise<Agent[]> {
-  const object = await readApp(client, ref);
-  const app = appFromData(object.spec);
+async function agentsOf(
+  { client, ref }: ClusterApp,
+  { object, app }: Definition,
+  { interrupted }: Target,
+): Promise<Agent[]> {
   managedDatabase(app);
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
   const password = valueAt(secret, 'data', migratorUser);

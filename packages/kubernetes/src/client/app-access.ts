@@ -1,6 +1,7 @@
 /** Reads and changes App resources. Every change uses optimistic concurrency and is retried on a conflict. */
 import { UserError } from '@holdfast/base';
 import { isConflict, isNotFound, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { mergePatchOf } from './merge-patch.ts';
 
@@ -13,7 +14,7 @@ export interface AppRef {
 export interface AppChange {
   readonly annotations?: Readonly<Record<string, string | null>>;
   /** The whole spec. */
-  readonly spec?: unknown;
+  readonly spec?: AppSpec;
 }
 
 /** How often a change is tried. Conflicts are common, because the controller keeps writing the status. */

@@ -19,6 +19,7 @@ import {
   rolloutAnnotations,
 } from '../platform/state/overrides.ts';
 import { changeApp, readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import {
   podUidOf,
   statusOfApp,
@@ -135,9 +136,9 @@ export class ClusterControl implements ApplicationControl {
 
   async explain(question: ExplainRequest): Promise<Explanation> {
     const { client, ref } = this.#app;
-    const object = await readApp(client, ref);
+    const { object, app } = await readDefinition({ client, ref });
     const instances = statusOfApp(object).services.flatMap((service) => service.instances);
-    return explainUser(client, ref, appFromData(object.spec), { ...question, instances });
+    return explainUser(client, ref, app, { ...question, instances });
   }
 }
 

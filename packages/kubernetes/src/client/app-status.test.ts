@@ -27,7 +27,7 @@ function app({ generation = 1, observed = 1, conditions = READY, detail = {} }: 
     apiVersion: 'holdfast.dev/v1alpha1',
     kind: 'App',
     metadata: { name: 'shop', generation },
-    spec: {},
+    spec: { name: 'shop', services: {} },
     status: {
       observedGeneration: observed,
       conditions,

@@ -8,21 +8,19 @@ import type { Target } from '@holdfast/client';
 import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '@holdfast/client/backup';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import type { App } from '@holdfast/spec';
-import { appFromData } from '@holdfast/spec/parse';
 import { locationInPod } from '../platform/objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../platform/objects/names.ts';
 import { type Pod, type Secret } from '../platform/observe/kinds.ts';
 import { exportMark, isKeyExported } from '../platform/observe/observe-backup.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 
 export async function clusterBackup(cluster: ClusterApp, target: Target): Promise<InstalledBackup> {
-  const { spec, metadata } = await readApp(cluster.client, cluster.ref);
-  const app = appFromData(spec);
+  const { object, app } = await readDefinition(cluster);
   if (app.backup === undefined) throw noBackup();
-  if (metadata.annotations?.[ANNOTATIONS.copyOf] === locationInPod(app.backup.to))
+  if (object.metadata.annotations?.[ANNOTATIONS.copyOf] === locationInPod(app.backup.to))
     throw stagingCopy(app.backup.to);
   return { ...inBackupPod(app, cluster, target), noteKeyExported: () => noteKeyExported(cluster) };
 }

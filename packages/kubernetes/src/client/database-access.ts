@@ -12,10 +12,9 @@ import { isForbidden, RESOURCE_TYPES, type ExecStreams } from '@holdfast/kube';
 import { connectionUrl, migratorUser, separateUrls } from '@holdfast/mariadb';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { App, ExternalDatabase } from '@holdfast/spec';
-import { appFromData } from '@holdfast/spec/parse';
 import { PORTS, writePort } from '../platform/objects/names.ts';
 import type { Pod, Secret } from '../platform/observe/kinds.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { runScript, type ExecScript } from './run-script.ts';
@@ -38,8 +37,7 @@ export async function clusterAccess(
   target: Target,
   { read = false }: UrlRequest = {},
 ): Promise<SqlAccess> {
-  const object = await readApp(cluster.client, cluster.ref);
-  const app = appFromData(object.spec);
+  const { object, app } = await readDefinition(cluster);
   const { database } = app;
   if (database === undefined) throw new UserError('the application has no database');
   if (database.topology === 'external')

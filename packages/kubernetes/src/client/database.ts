@@ -6,14 +6,14 @@ import { RESOURCE_TYPES, unlessForbidden, type KubeClient } from '@holdfast/kube
 import { connectionUrl } from '@holdfast/mariadb';
 import type { DataStamp } from '@holdfast/mariadb-ha/server';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
-import { appFromData } from '@holdfast/spec/parse';
 import { ConfigMapLease } from '../platform/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../platform/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../platform/objects/names.ts';
 import type { Pod, Secret, StatefulSet } from '../platform/observe/kinds.ts';
 import { areMembers, isSingleServer } from '../platform/observe/observe-members.ts';
 import { withAgentReports } from './agent-reports.ts';
-import { changeApp, readApp, type AppRef } from './app-access.ts';
+import { changeApp, type AppRef } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import { appSelector } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
@@ -38,7 +38,7 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
     },
     async holdMigrationCommand(reason) {
       await changeApp(client, ref, ({ spec, metadata }) => {
-        const hold = valueAt(spec, 'migrations', 'run') === undefined ? undefined : reason;
+        const hold = spec.migrations?.run === undefined ? undefined : reason;
         return metadata.annotations?.[ANNOTATIONS.hold] === hold
           ? undefined
           : { annotations: { [ANNOTATIONS.hold]: hold ?? null } };
@@ -51,7 +51,7 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
 
 /** Returns the URL under which any pod of the cluster reaches the database. */
 async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<string> {
-  const app = appFromData((await readApp(client, ref)).spec);
+  const { app } = await readDefinition({ client, ref });
   const { database } = app;
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');

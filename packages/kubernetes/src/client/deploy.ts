@@ -1,7 +1,7 @@
 /** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
 import { isDeepStrictEqual } from 'node:util';
 import { isBucket } from '@holdfast/backup/options';
-import { UserError, valueAt, type Environment } from '@holdfast/base';
+import { UserError, type Environment } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import { initialDataAdvice, targetFlags, type Target } from '@holdfast/client';
 import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
@@ -140,7 +140,7 @@ async function asOriginal(file: ClusterFile, original: Cluster): Promise<Cluster
 
 /** Without a build, a service falls back on its `image`. @throws UserError if it has none */
 function requireImages(file: ClusterFile, { notify }: Target): void {
-  withoutBuilds(file.spec['services']);
+  withoutBuilds(file.spec.services);
   for (const name of builtServices(file))
     notify(`warning: services.${name} uses its \`image\`; only deploy with --registry builds it`);
 }
@@ -188,7 +188,7 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   await removeOldFiles(client, object, files);
   const rollout = rolloutOf({ client, ref }, object);
   target.notify(`${ref.name} is deployed to ${namespace}, generation ${rollout.generation}`);
-  const store = isDeepStrictEqual(spec['backup'], valueAt(deployed, 'backup')) ? 'unchanged' : 'new';
+  const store = isDeepStrictEqual(spec.backup, deployed?.backup) ? 'unchanged' : 'new';
   return {
     rollout,
     isPrepared: plan.preparation !== undefined,

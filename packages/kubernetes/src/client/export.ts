@@ -66,7 +66,7 @@ async function completedSpec(
   { notify }: Target,
 ): Promise<ClusterFile['spec']> {
   const { spec } = withDeployedAdditions(file, deployed?.spec);
-  if (spec['imagePullSecrets'] !== file.spec['imagePullSecrets'])
+  if (spec.imagePullSecrets !== file.spec.imagePullSecrets)
     notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
   return (await migrationsForImage(file)) === undefined ? spec : withBuiltMigrations(spec);
 }

@@ -23,9 +23,8 @@ import type {
 } from '@holdfast/engine/status';
 import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
 import type { App } from '@holdfast/spec';
-import { appFromData } from '@holdfast/spec/parse';
 import { withAgentReports } from './agent-reports.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import { ClusterControl, PACE } from './app-control.ts';
 import { listPods, readyPods } from './app-pods.ts';
 import { warnOfOtherVersions } from './cluster-versions.ts';
@@ -121,8 +120,7 @@ export class KubernetesClient implements AppClient {
   }
 
   async definition(): Promise<App> {
-    const { client, ref } = await this.app();
-    return appFromData((await readApp(client, ref)).spec);
+    return (await readDefinition(await this.app())).app;
   }
 
   async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {

@@ -6,10 +6,9 @@ import type { Target } from '@holdfast/client';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { parseMigrations, type MigrationSet, type SourceFile } from '@holdfast/migrator/files';
 import type { App } from '@holdfast/spec';
-import { appFromData } from '@holdfast/spec/parse';
 import { migrationSource } from '../platform/objects/application-objects.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import { backupPod } from './backup.ts';
 import type { ClusterApp } from './connection.ts';
 import { migrationFilesPod, oneOffJob } from './one-off-job.ts';
@@ -22,8 +21,7 @@ export async function clusterMigrationSet(
   cluster: ClusterApp,
   target: Target,
 ): Promise<MigrationSet | undefined> {
-  const object = await readApp(cluster.client, cluster.ref);
-  const app = appFromData(object.spec);
+  const { object, app } = await readDefinition(cluster);
   const source = migrationSource(app);
   if (source === undefined) return undefined;
   return 'image' in source

@@ -15,11 +15,10 @@ import {
 } from '@holdfast/mariadb-ha/agent';
 import { agentStateSchema } from '@holdfast/mariadb-ha/status';
 import type { App } from '@holdfast/spec';
-import { appFromData } from '@holdfast/spec/parse';
 import { databaseServers, namesOf, PORTS } from '../platform/objects/names.ts';
 import { MIGRATOR_KEY } from '../platform/objects/service-environment.ts';
 import type { Deployment, Secret } from '../platform/observe/kinds.ts';
-import { readApp } from './app-access.ts';
+import { readDefinition } from './read-definition.ts';
 import type { ClusterApp } from './connection.ts';
 
 /** The kubelet can take more than a minute to refresh a mounted Secret, in ms. */
@@ -29,7 +28,7 @@ const POLL_INTERVAL = 300;
 
 /** @throws UserError when the passwords are in a Secret that the user manages */
 export async function clusterPasswords(cluster: ClusterApp, signal: AbortSignal): Promise<PasswordRotation> {
-  const app = appFromData((await readApp(cluster.client, cluster.ref)).spec);
+  const { app } = await readDefinition(cluster);
   const own = app.database?.topology === 'external' ? undefined : app.database?.existingSecret;
   if (own !== undefined)
     throw new UserError(

@@ -3,6 +3,7 @@ import { UserError } from '@holdfast/base';
 import { onPlatform, type Target } from '@holdfast/client';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { appFromData } from '@holdfast/spec/parse';
+import type { AppSpec } from '@holdfast/spec';
 import { historyOf } from '../platform/state/config-map-state-store.ts';
 import { namesOf, ANNOTATIONS } from '../platform/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
@@ -30,7 +31,7 @@ export async function rollBack(target: Target): Promise<Rollout> {
   const history = historyOf(
     await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, { ...ref, name: namesOf(ref.name).memory }),
   );
-  const previous = (spec: unknown, status: unknown): unknown => {
+  const previous = (spec: AppSpec, status: unknown): AppSpec => {
     const past = releaseBefore(history, spec);
     if (past === undefined)
       throw new UserError(`no earlier release of ${ref.name} was ready, so there is nothing to go back to`);
@@ -46,7 +47,7 @@ export async function rollBack(target: Target): Promise<Rollout> {
 }
 
 /** An older image's command does not know the newer schema, and could change it back. */
-function withoutMigrationCommand(spec: unknown): Record<string, string> {
+function withoutMigrationCommand(spec: AppSpec): Record<string, string> {
   const app = appFromData(spec);
   const command = migrationCommand(app);
   return command === undefined ? {} : { [ANNOTATIONS.migrated]: commandSetOf(app, command) };
@@ -66,9 +67,9 @@ function clusterApp(target: Target, alternative: string): Promise<ClusterApp> {
 
 async function changeSpec(
   app: ClusterApp,
-  next: (spec: unknown, status: unknown) => unknown,
+  next: (spec: AppSpec, status: unknown) => AppSpec,
   target: Target,
-  annotate?: (spec: unknown) => Record<string, string>,
+  annotate?: (spec: AppSpec) => Record<string, string>,
 ): Promise<Rollout> {
   let old: unknown;
   const object = await changeApp(app.client, app.ref, (found) => {

@@ -1,6 +1,6 @@
 /** Runs a job on a cluster, and follows it to its end. */
 import { randomBytes } from 'node:crypto';
-import { OperationError, pollUntil, UserError, valueAt } from '@holdfast/base';
+import { OperationError, pollUntil, UserError } from '@holdfast/base';
 import type { LogLine, Target } from '@holdfast/client';
 import { requireRunnable } from '@holdfast/engine';
 import type { JobResult } from '@holdfast/engine/status';
@@ -55,7 +55,7 @@ export async function runClusterJob(
 async function requestRun({ client, ref }: ClusterApp, name: string): Promise<Job> {
   const object = await readApp(client, ref);
   requireRunnable(name, statusOfApp(object));
-  if (valueAt(object.spec, 'paused') === true)
+  if (object.spec.paused === true)
     throw new UserError(`${ref.name} is paused; remove \`paused\` from the file, then: holdfast deploy`);
   if (!(await hasController(client)))
     throw new OperationError('no controller is running, so the run would not start; see: holdfast doctor');

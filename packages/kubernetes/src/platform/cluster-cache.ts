@@ -2,7 +2,6 @@
  * The controller's informer cache. It holds a copy of every object that belongs to an application and keeps it current
  * with watches, so reads cost no request.
  */
-import { valueAt } from '@holdfast/base';
 import {
   isNotFound,
   keyOf,
@@ -161,7 +160,8 @@ class HttpRouteInformer extends Informer<KubeObject> {
       () => undefined,
       (error: unknown) => error,
     );
-    const needsIt = (app: unknown): boolean => valueAt(app, 'spec', 'router', 'gateway') !== undefined;
+    const needsIt = (app: KubeObject | undefined): boolean =>
+      (app as Partial<AppObject> | undefined)?.spec?.router?.gateway !== undefined;
     if (!isNotFound(refusal) || apps.all().some(needsIt)) {
       void this.start(signal);
       return refusal === undefined ? this.synced : undefined;

@@ -21,7 +21,12 @@ const SCRIPT = String(
 );
 const glua = await cachedProgram('glua');
 
-const NEW: AppObject = { apiVersion, kind, metadata: { name: 'shop', generation: 1 }, spec: {} };
+const NEW: AppObject = {
+  apiVersion,
+  kind,
+  metadata: { name: 'shop', generation: 1 },
+  spec: { name: 'shop', services: {} },
+};
 const READY: Status = {
   name: 'shop',
   url: null,

@@ -73,7 +73,13 @@ function podsOf(workloads: readonly KubeObject[]): KubeObject[] {
 
 function appOf(spec: object, controllerVersion = '0.5.0'): AppObject {
   const metadata = { name: 'shop', namespace: 'team' };
-  return { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', metadata, spec, status: { controllerVersion } };
+  return {
+    apiVersion: 'holdfast.dev/v1alpha1',
+    kind: 'App',
+    metadata,
+    spec: spec as AppObject['spec'],
+    status: { controllerVersion },
+  };
 }
 
 function installed(spec: object, workloads: readonly KubeObject[]): KubeObject[] {

@@ -104,3 +104,8 @@ export const appFileSchema = group('name, services and more', {
 
 /** The validated file, with defaults filled in and units resolved (ms, bytes, millicores, percent). */
 export type AppFile = z.output<typeof appFileSchema>;
+
+/** The file as the user writes it, which is also the spec of an App resource. It has no defaults, and units are text. */
+export type AppSpec = z.input<typeof appFileSchema>;
+
+export type ServiceSpec = AppSpec['services'][string];

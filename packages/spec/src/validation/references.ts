@@ -3,50 +3,50 @@
  * existing variable, and they must not form a cycle. Sharing is explicit, because values matched by variable name would
  * be shared by accident. Pure.
  */
-import { entriesOf, keysOf, valueAt } from '@holdfast/base';
 import { nearestName } from '@holdfast/base/text';
 import { DATABASE_PARTS } from '../database-variables.ts';
-import { unknownService } from './cross-field.ts';
-import type { ValidationFinding } from './finding.ts';
+import { servicesOf, type AppDraft, type Draft } from './draft.ts';
+import { unknownService, type RuleFinding } from './rule-findings.ts';
+import type { EnvSource } from '../schema/value-source.ts';
 
 interface Variable {
   readonly service: string;
   readonly name: string;
 }
 
-/** Returns the findings about references in a file's raw data, in the order of its services. */
-export function badReferences(data: unknown): ValidationFinding[] {
-  const variables = entriesOf(valueAt(data, 'services')).flatMap(([service, content]) =>
-    keysOf(valueAt(content, 'env')).map((name) => ({ service, name })),
+/** Returns the findings about references, in the order of the services. */
+export function badReferences(file: AppDraft): RuleFinding[] {
+  const variables = servicesOf(file).flatMap(([service, { env }]) =>
+    Object.keys(env ?? {}).map((name) => ({ service, name })),
   );
-  return variables.flatMap((variable) => deadEnd(data, variable)).concat(cycles(data, variables));
+  return variables.flatMap((variable) => checkTarget(file, variable)).concat(cycles(file, variables));
 }
 
 /** Returns the variable that `variable` refers to, or undefined if it has its own source. */
-function target(data: unknown, variable: Variable): Variable | undefined {
-  const service = valueAt(data, ...pathOf(variable), 'service');
-  const key = valueAt(data, ...pathOf(variable), 'key') ?? variable.name;
+function target(file: AppDraft, variable: Variable): Variable | undefined {
+  const service = sourceOf(file, variable)?.service;
+  const key = sourceOf(file, variable)?.key ?? variable.name;
   return typeof service === 'string' && typeof key === 'string' ? { service, name: key } : undefined;
 }
 
-function deadEnd(data: unknown, variable: Variable): ValidationFinding[] {
-  const to = target(data, variable);
+function checkTarget(file: AppDraft, variable: Variable): RuleFinding[] {
+  const to = target(file, variable);
   if (to === undefined) return [];
-  const services = keysOf(valueAt(data, 'services'));
+  const services = Object.keys(file.services ?? {});
   if (!services.includes(to.service)) {
     return [unknownService([...pathOf(variable), 'service'], to.service, services)];
   }
-  const names = keysOf(valueAt(data, 'services', to.service, 'env'));
-  return names.includes(to.name) ? [] : [unknownVariable(data, variable, to, names)];
+  const names = Object.keys(file.services?.[to.service]?.env ?? {});
+  return names.includes(to.name) ? [] : [unknownVariable(file, variable, to, names)];
 }
 
 function unknownVariable(
-  data: unknown,
+  file: AppDraft,
   variable: Variable,
   to: Variable,
   names: readonly string[],
-): ValidationFinding {
-  const hasKey = valueAt(data, ...pathOf(variable), 'key') !== undefined;
+): RuleFinding {
+  const hasKey = sourceOf(file, variable)?.key !== undefined;
   const nearest = nearestName(to.name, names);
   const expected = names.length === 0 ? `a variable in env of ${to.service}` : `one of ${names.join(', ')}`;
   const usual = nearest === undefined ? `expected ${expected}` : `did you mean "${nearest}"?`;
@@ -54,7 +54,7 @@ function unknownVariable(
     ? `for Holdfast's own, write { variable: ${to.name} }`
     : usual;
   return {
-    path: [...pathOf(variable), hasKey ? 'key' : 'service'],
+    path: hasKey ? [...pathOf(variable), 'key'] : [...pathOf(variable), 'service'],
     part: 'value',
     message: `the service ${to.service} has no variable ${JSON.stringify(to.name)} in its env; ${hint}`,
     expected,
@@ -62,14 +62,14 @@ function unknownVariable(
   };
 }
 
-function cycles(data: unknown, variables: readonly Variable[]): ValidationFinding[] {
+function cycles(file: AppDraft, variables: readonly Variable[]): RuleFinding[] {
   const seen = new Set<string>();
   return variables.flatMap((start) => {
-    const walk = walkFrom(data, start, seen);
+    const walk = walkFrom(file, start, seen);
     const repeated = walk.at(-1);
     if (repeated === undefined) return [];
-    const round = walk.slice(walk.findIndex((step) => format(step) === format(repeated)));
-    const message = `the references form a cycle: ${round.map(format).join(' -> ')}`;
+    const cycle = walk.slice(walk.findIndex((step) => format(step) === format(repeated)));
+    const message = `the references form a cycle: ${cycle.map(format).join(' -> ')}`;
     return [
       { path: pathOf(repeated), part: 'value', message, expected: 'a value for one of these variables' },
     ];
@@ -80,10 +80,10 @@ function cycles(data: unknown, variables: readonly Variable[]): ValidationFindin
  * Follows references from `start` until a variable repeats. Returns nothing if the chain ends, or joins one that was
  * already walked.
  */
-function walkFrom(data: unknown, start: Variable, seen: Set<string>): Variable[] {
+function walkFrom(file: AppDraft, start: Variable, seen: Set<string>): Variable[] {
   const walk: Variable[] = [];
   const own = new Set<string>();
-  for (let step: Variable | undefined = start; step !== undefined; step = target(data, step)) {
+  for (let step: Variable | undefined = start; step !== undefined; step = target(file, step)) {
     walk.push(step);
     if (own.has(format(step))) return walk;
     if (seen.has(format(step))) return [];
@@ -93,7 +93,11 @@ function walkFrom(data: unknown, start: Variable, seen: Set<string>): Variable[]
   return [];
 }
 
-function pathOf(variable: Variable): string[] {
+function sourceOf({ services }: AppDraft, { service, name }: Variable): Draft<EnvSource> | undefined {
+  return services?.[service]?.env?.[name];
+}
+
+function pathOf(variable: Variable): readonly ['services', string, 'env', string] {
   return ['services', variable.service, 'env', variable.name];
 }
 

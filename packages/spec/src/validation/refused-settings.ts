@@ -1,12 +1,12 @@
 /**
  * The entries of `database.settings` that Holdfast refuses, and why. Whether MariaDB knows the other names and accepts
- * their values depends on its version, so a real server decides that (database/settings/check-settings.ts). That check
+ * their values depends on its version, so a real server decides that (check-settings.ts in @holdfast/mariadb). That check
  * takes only a variable's full name, so no abbreviation gets past this list. Pure.
  */
-import { entriesOf, valueAt } from '@holdfast/base';
 import { namesLike, settingName, settingNumber } from '@holdfast/mariadb/options';
 import { settingText, type SettingInFile } from '../database-settings.ts';
-import type { ValidationFinding } from './finding.ts';
+import type { AppDraft } from './draft.ts';
+import { expectedValue, refusedKey, type RuleFinding } from './rule-findings.ts';
 
 type Refusal = readonly [names: RegExp, reason: string];
 
@@ -98,7 +98,7 @@ export function nameRefusal(name: string, isGalera: boolean): string | undefined
 }
 
 /** Returns what the value should have been, or undefined if it is allowed. */
-function expectedValue(name: string, value: string): string | undefined {
+function allowedValues(name: string, value: string): string | undefined {
   if (name === 'sql_mode' && QUOTING_MODES.test(value))
     return "names of modes other than NO_BACKSLASH_ESCAPES, EMPTY_STRING_IS_NULL and ORACLE, which change how Holdfast's own statements are read";
   const [pattern, words] = CHOICES.get(name) ?? [];
@@ -108,19 +108,18 @@ function expectedValue(name: string, value: string): string | undefined {
   return settingNumber(value) === undefined ? `a number such as ${least}` : `at least ${least}: ${reason}`;
 }
 
-export function refusedSettings(data: unknown): ValidationFinding[] {
-  const isGalera = valueAt(data, 'database', 'topology') === 'galera';
-  const entries = entriesOf(valueAt(data, 'database', 'settings'));
-  return entries.flatMap(([key, value]): ValidationFinding[] => {
-    const path = ['database', 'settings', key];
+export function refusedSettings({ topology, settings }: NonNullable<AppDraft['database']>): RuleFinding[] {
+  const isGalera = topology === 'galera';
+  const entries = Object.entries(settings ?? {});
+  return entries.flatMap(([key, value]): RuleFinding[] => {
+    const path = ['database', 'settings', key] as const;
     const name = settingName(key);
     const [first] = entries.find(([other]) => settingName(other) === name) ?? [];
     const why = first === key ? nameRefusal(name, isGalera) : `it is the same variable as ${first}`;
-    if (why !== undefined)
-      return [{ path, part: 'key', message: `remove it: ${why}`, expected: 'no such key' }];
+    if (why !== undefined) return [refusedKey(path, why)];
     // The schema reports a map, a list or a missing value.
     const expected =
-      typeof value === 'object' ? undefined : expectedValue(name, settingText(value as SettingInFile));
-    return expected === undefined ? [] : [{ path, part: 'value', message: `expected ${expected}`, expected }];
+      typeof value === 'object' ? undefined : allowedValues(name, settingText(value as SettingInFile));
+    return expected === undefined ? [] : [expectedValue(path, expected)];
   });
 }

@@ -2,80 +2,83 @@
  * The rules for a service's process, health checks, ports, mounts and dependencies. They read the model, so they run only
  * after the schema has passed. Pure.
  */
-import { valueAt } from '@holdfast/base';
 import type { App, Resources, Service } from '../model.ts';
 import { hasSqlProxy, SQL_PROXY_PORTS, USUAL_DATABASE_PORT } from '../service-access.ts';
 import { portsOf } from '../service-variables.ts';
 import { hasOwnVolumes } from '../volumes.ts';
-import { refused, unknownService } from './cross-field.ts';
-import type { ValidationFinding } from './finding.ts';
+import type { ServiceSpec, AppSpec } from '../schema/app-schema.ts';
+import { refused, unknownService, wrongValue, type KeyPath, type RuleFinding } from './rule-findings.ts';
 import { templateFindings } from './template-rules.ts';
 import { canSplitUsers } from '../listening-services.ts';
 
-/** @param data the raw file, which tells a key that was written from a default */
-export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
+/** @param spec the file as it was written, which shows whether a value of the model is only a default */
+export function serviceFindings(app: App, spec: AppSpec): RuleFinding[] {
   const database = app.database?.topology === 'external' ? undefined : app.database;
   const hostPort = database?.hostNames === undefined ? [] : [database.hostPort ?? USUAL_DATABASE_PORT];
   return [
-    ...app.services.flatMap((service) => [
-      ...checkProcess(service, data),
-      ...checkAccess(service, data),
-      ...checkHealth(service, data),
-      ...checkStateful(service, data),
-      ...(hasSqlProxy(app, service)
-        ? checkTakenPorts(service, [...Object.values(SQL_PROXY_PORTS), ...hostPort], 'for its SQL proxy')
-        : []),
-      ...checkRollout(app, service, data),
-      ...checkPorts(app, service),
-      ...checkNames(app, service, data),
-      ...checkMounts(service),
-      ...checkSharing(app, service, data),
-      ...checkDependencies(app, service),
-      ...checkLimits(service.resources, pathOf(service)),
-      ...templateFindings(app, service),
-    ]),
+    ...app.services.flatMap((service) => {
+      const written = spec.services[service.name] ?? {};
+      return [
+        ...checkProcess(service, written),
+        ...checkAccess(service, written),
+        ...checkHealth(service, written),
+        ...checkStateful(service, written),
+        ...(hasSqlProxy(app, service)
+          ? checkTakenPorts(service, [...Object.values(SQL_PROXY_PORTS), ...hostPort], 'for its SQL proxy')
+          : []),
+        ...checkRollout(app, service, written),
+        ...checkPorts(app, service),
+        ...checkNames(app, service, written),
+        ...checkMounts(service),
+        ...checkSharing(app, service, written),
+        ...checkDependencies(app, service),
+        ...checkLimits(service.resources, pathOf(service)),
+        ...templateFindings(app, service),
+      ];
+    }),
     ...checkLimits(database?.resources, ['database']),
     ...checkLimits(app.router.resources, ['router']),
   ];
 }
 
-function pathOf({ name }: Service, ...below: readonly string[]): string[] {
+function pathOf<const Below extends KeyPath<ServiceSpec>>(
+  { name }: Service,
+  ...below: Below
+): readonly ['services', string, ...Below] {
   return ['services', name, ...below];
 }
 
-function wrong(path: readonly string[], problem: string, expected: string): ValidationFinding {
-  return { path, part: 'value', message: `${problem}; expected ${expected}`, expected };
-}
-
-function checkProcess(service: Service, data: unknown): ValidationFinding[] {
+function checkProcess(service: Service, written: ServiceSpec): RuleFinding[] {
   const { user, runAsRoot, isWorker, instances } = service;
   const inPlace =
     'instances with their own volumes are replaced one at a time, each stopping before its successor starts';
   return [
     ...(user?.uid === 0 && runAsRoot !== true
-      ? [wrong(pathOf(service, 'user'), 'user 0 is root', 'another user, or runAsRoot: true beside it')]
+      ? [wrongValue(pathOf(service, 'user'), 'user 0 is root', 'another user, or runAsRoot: true beside it')]
       : []),
     ...(isWorker
-      ? refused(data, pathOf(service), ['protocol'], 'a service with port: none has no main port')
+      ? refused(written, pathOf(service), ['protocol'], 'a service with port: none has no main port')
       : []),
     ...(hasOwnVolumes(service) && instances.max > 1
-      ? refused(data, pathOf(service), ['strategy'], inPlace)
+      ? refused(written, pathOf(service), ['strategy'], inPlace)
       : []),
   ];
 }
 
-function checkAccess({ name, databaseAccount, changesSchema }: Service, data: unknown): ValidationFinding[] {
+function checkAccess({ name, databaseAccount, changesSchema }: Service, written: ServiceSpec): RuleFinding[] {
   if (databaseAccount !== false) return [];
-  const keys = ['databaseVariables', ...(changesSchema ? ['changesSchema'] : [])];
-  return refused(data, ['services', name], keys, 'the service has databaseAccount: false');
+  const keys: (keyof ServiceSpec)[] = changesSchema
+    ? ['databaseVariables', 'changesSchema']
+    : ['databaseVariables'];
+  return refused(written, ['services', name], keys, 'the service has databaseAccount: false');
 }
 
-function checkHealth(service: Service, data: unknown): ValidationFinding[] {
+function checkHealth(service: Service, written: ServiceSpec): RuleFinding[] {
   const path = pathOf(service, 'health');
   const { check, live } = service.health;
   if (service.isWorker)
     return refused(
-      data,
+      written.health,
       path,
       ['ready', 'live', 'tcp', 'headers'],
       'a service with port: none can only be checked by a command',
@@ -83,15 +86,12 @@ function checkHealth(service: Service, data: unknown): ValidationFinding[] {
   if (check === undefined) return [];
   const why = `the readiness check is a ${check.kind === 'tcp' ? 'TCP connection' : 'command'}`;
   return [
-    ...refused(
-      data,
-      path,
-      ['ready', ...(live === undefined ? ['headers'] : []), ...(check.kind === 'tcp' ? [] : ['tcp'])],
-      why,
-    ),
-    ...(service.isTcp ? refused(data, path, ['live'], 'a tcp service does not answer HTTP') : []),
+    ...refused(written.health, path, ['ready'], why),
+    ...(live === undefined ? refused(written.health, path, ['headers'], why) : []),
+    ...(check.kind === 'tcp' ? [] : refused(written.health, path, ['tcp'], why)),
+    ...(service.isTcp ? refused(written.health, path, ['live'], 'a tcp service does not answer HTTP') : []),
     ...(service.isHttp2
-      ? refused(data, path, ['live'], 'probes use HTTP/1.1, and an h2c service does not')
+      ? refused(written.health, path, ['live'], 'probes use HTTP/1.1, and an h2c service does not')
       : []),
   ];
 }
@@ -99,7 +99,7 @@ function checkHealth(service: Service, data: unknown): ValidationFinding[] {
 /** The ports of the handoff protocol and of the drain sidecar, which share the pod's address. */
 const STATEFUL_PORTS = [7071, 9000];
 
-function checkStateful(service: Service, data: unknown): ValidationFinding[] {
+function checkStateful(service: Service, written: ServiceSpec): RuleFinding[] {
   if (service.stateful === undefined) return [];
   const overlap = 'sticky sessions need old instances to drain while new ones serve, which';
   const reasons = [
@@ -110,39 +110,39 @@ function checkStateful(service: Service, data: unknown): ValidationFinding[] {
   return [
     ...(service.isHttp2 && service.stateful.handoff
       ? refused(
-          data,
+          written.stateful,
           pathOf(service, 'stateful'),
           ['handoff'],
           'instances forward requests over HTTP/1.1, which an h2c service does not speak',
         )
       : []),
-    ...reasons.flatMap((why) => refused(data, pathOf(service), ['stateful'], why)),
+    ...reasons.flatMap((why) => refused(written, pathOf(service), ['stateful'], why)),
     ...checkTakenPorts(service, STATEFUL_PORTS, 'in the pods of a stateful service'),
   ];
 }
 
-function checkNames({ services, database }: App, service: Service, data: unknown): ValidationFinding[] {
+function checkNames({ services, database }: App, service: Service, written: ServiceSpec): RuleFinding[] {
   const others = [
     ...services.filter((other) => other !== service),
     database?.topology === 'external' ? undefined : database,
   ];
   const taken = service.hostNames?.find((name) => others.some((other) => other?.hostNames?.includes(name)));
   // A generated value is a key of a Secret, and a file on a machine.
-  const odd = Object.entries(service.env).filter(
+  const badlyNamed = Object.entries(service.env).filter(
     ([name, { kind }]) => kind === 'generate' && !/^\w[\w.-]*$/.test(name),
   );
   return [
     ...(service.isWorker
-      ? refused(data, pathOf(service), ['publish'], 'a service with port: none has no main port')
+      ? refused(written, pathOf(service), ['publish'], 'a service with port: none has no main port')
       : []),
     ...(portsOf(service).length === 0
-      ? refused(data, pathOf(service), ['hostNames'], 'the service has no port')
+      ? refused(written, pathOf(service), ['hostNames'], 'the service has no port')
       : []),
     ...(taken === undefined
       ? []
-      : [wrong(pathOf(service, 'hostNames'), `${taken} also names something else`, 'each name once')]),
-    ...odd.map(([name]) =>
-      wrong(
+      : [wrongValue(pathOf(service, 'hostNames'), `${taken} also names something else`, 'each name once')]),
+    ...badlyNamed.map(([name]) =>
+      wrongValue(
         pathOf(service, 'env', name),
         'a generated value cannot have this name',
         'letters, digits, _, - and .',
@@ -151,21 +151,21 @@ function checkNames({ services, database }: App, service: Service, data: unknown
   ];
 }
 
-function checkTakenPorts(service: Service, taken: readonly number[], use: string): ValidationFinding[] {
+function checkTakenPorts(service: Service, taken: readonly number[], use: string): RuleFinding[] {
   return portsOf(service)
     .filter(({ port }) => taken.includes(port))
     .map(({ port, name, isMain }) =>
-      wrong(
-        pathOf(service, ...(isMain ? [] : ['ports', name]), 'port'),
+      wrongValue(
+        isMain ? pathOf(service, 'port') : pathOf(service, 'ports', name, 'port'),
         `Holdfast uses port ${port} ${use}`,
         'another port',
       ),
     );
 }
 
-function checkRollout({ services }: App, service: Service, data: unknown): ValidationFinding[] {
+function checkRollout({ services }: App, service: Service, written: ServiceSpec): RuleFinding[] {
   if (service.rollout === undefined) return [];
-  const refuse = (why: string): ValidationFinding[] => refused(data, pathOf(service), ['rollout'], why);
+  const refuse = (why: string): RuleFinding[] => refused(written, pathOf(service), ['rollout'], why);
   if (!canSplitUsers(service))
     return refuse(
       'a canary needs an HTTP service whose versions run side by side, without strategy: recreate or a perInstance volume',
@@ -178,7 +178,7 @@ function checkRollout({ services }: App, service: Service, data: unknown): Valid
     ...(steps.every((share, index) => share > (steps[index - 1] ?? -1))
       ? []
       : [
-          wrong(
+          wrongValue(
             [...path, 'steps'],
             'users would go back to the old version',
             'ascending steps, such as [10, 50]',
@@ -186,14 +186,16 @@ function checkRollout({ services }: App, service: Service, data: unknown): Valid
         ]),
     ...pauseAt
       .filter((share) => !steps.includes(share))
-      .map((share) => wrong([...path, 'pauseAt'], `there is no step ${share}`, `one of ${steps.join(', ')}`)),
+      .map((share) =>
+        wrongValue([...path, 'pauseAt'], `there is no step ${share}`, `one of ${steps.join(', ')}`),
+      ),
     ...(service.stateful === undefined
       ? []
-      : refused(data, path, ['userHeader'], 'stateful.key identifies the user')),
+      : refused(written.rollout, path, ['userHeader'], 'stateful.key identifies the user')),
   ];
 }
 
-function checkPorts({ services, router }: App, service: Service): ValidationFinding[] {
+function checkPorts({ services, router }: App, service: Service): RuleFinding[] {
   const own = portsOf(service);
   const published = [
     router.port,
@@ -203,7 +205,7 @@ function checkPorts({ services, router }: App, service: Service): ValidationFind
   return own.flatMap(({ name, port, publish, isMain }, index) => [
     ...(own.findIndex((other) => other.port === port) < index
       ? [
-          wrong(
+          wrongValue(
             pathOf(service, 'ports', name, 'port'),
             `the service already listens on ${port}`,
             'another port',
@@ -212,8 +214,8 @@ function checkPorts({ services, router }: App, service: Service): ValidationFind
       : []),
     ...(publish !== undefined && published.filter((other) => other === publish).length > 1
       ? [
-          wrong(
-            pathOf(service, ...(isMain ? [] : ['ports', name]), 'publish'),
+          wrongValue(
+            isMain ? pathOf(service, 'publish') : pathOf(service, 'ports', name, 'publish'),
             `the router or another service also uses ${publish}`,
             'another port',
           ),
@@ -222,7 +224,7 @@ function checkPorts({ services, router }: App, service: Service): ValidationFind
   ]);
 }
 
-function checkMounts(service: Service): ValidationFinding[] {
+function checkMounts(service: Service): RuleFinding[] {
   const files = Object.keys(service.files ?? {});
   const mounts = [
     ...files.map((path) => ({ path, at: pathOf(service, 'files', path) })),
@@ -233,32 +235,32 @@ function checkMounts(service: Service): ValidationFinding[] {
   ];
   return mounts.flatMap(({ path, at }, index) => {
     const file = files.find((other) => path.startsWith(`${other}/`));
-    if (file !== undefined) return [wrong(at, `${file} is a file`, 'a path that is not below it')];
+    if (file !== undefined) return [wrongValue(at, `${file} is a file`, 'a path that is not below it')];
     return mounts.findIndex((other) => other.path === path) < index
-      ? [wrong(at, `${path} is mounted twice`, 'another path')]
+      ? [wrongValue(at, `${path} is mounted twice`, 'another path')]
       : [];
   });
 }
 
 /** Services that use the same name share one volume, so they must agree on what it is. */
-function checkSharing({ volumes = [] }: App, service: Service, data: unknown): ValidationFinding[] {
+function checkSharing({ volumes = [] }: App, service: Service, written: ServiceSpec): RuleFinding[] {
   return volumes
     .filter(({ services }) => services.indexOf(service.name) > 0)
     .flatMap(({ name, services: [first = ''], perInstance, storageClass }) => {
       const path = pathOf(service, 'volumes', name);
       if (perInstance)
         return [
-          wrong(
+          wrongValue(
             path,
             `${first} has a volume of this name, and a perInstance volume cannot be shared`,
             'another name',
           ),
         ];
-      const own = valueAt(data, ...path, 'storageClass') ?? storageClass;
+      const own = written.volumes?.[name]?.storageClass ?? storageClass;
       return own === storageClass
         ? []
         : [
-            wrong(
+            wrongValue(
               [...path, 'storageClass'],
               'another service shares this volume',
               `its class, ${storageClass}`,
@@ -267,7 +269,7 @@ function checkSharing({ volumes = [] }: App, service: Service, data: unknown): V
     });
 }
 
-function checkDependencies({ services }: App, service: Service): ValidationFinding[] {
+function checkDependencies({ services }: App, service: Service): RuleFinding[] {
   const names = services.map(({ name }) => name);
   const path = pathOf(service, 'dependsOn');
   const unknown = (service.dependsOn ?? []).flatMap((name, index) =>
@@ -280,7 +282,7 @@ function checkDependencies({ services }: App, service: Service): ValidationFindi
   if (!reached.has(service.name)) return unknown;
   return [
     ...unknown,
-    wrong(
+    wrongValue(
       path,
       `${service.name} would wait for itself`,
       'no cycle; a template can use an address without dependsOn',
@@ -288,11 +290,14 @@ function checkDependencies({ services }: App, service: Service): ValidationFindi
   ];
 }
 
-function checkLimits(resources: Resources | undefined, parent: readonly string[]): ValidationFinding[] {
+function checkLimits(
+  resources: Resources | undefined,
+  parent: readonly ['database'] | readonly ['router'] | readonly ['services', string],
+): RuleFinding[] {
   return (['cpu', 'memory'] as const)
     .filter((key) => (resources?.[key] ?? 0) > (resources?.limits?.[key] ?? Infinity))
     .map((key) =>
-      wrong(
+      wrongValue(
         [...parent, 'resources', 'limits', key],
         `the limit is below the request, resources.${key}`,
         'at least the request',

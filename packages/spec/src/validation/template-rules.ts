@@ -11,9 +11,9 @@ import {
   templatesOf,
   variablesIn,
 } from '../service-variables.ts';
-import type { ValidationFinding } from './finding.ts';
+import type { RuleFinding } from './rule-findings.ts';
 
-export function templateFindings(app: App, service: Service): ValidationFinding[] {
+export function templateFindings(app: App, service: Service): RuleFinding[] {
   return [
     ...unknownVariables(app, service),
     ...sharedTemplates(app, service),
@@ -43,7 +43,7 @@ function holdfastVariables(app: App, service: Service): string[] {
   ];
 }
 
-function unknownVariables(app: App, service: Service): ValidationFinding[] {
+function unknownVariables(app: App, service: Service): RuleFinding[] {
   const templates = new Map(templatesOf(service));
   if (templates.size === 0) return [];
   const known = [...holdfastVariables(app, service), ...Object.keys(service.env)].filter(
@@ -58,7 +58,7 @@ function unknownVariables(app: App, service: Service): ValidationFinding[] {
   return [...templates].flatMap(([name, template]) =>
     variablesIn(template)
       .filter((used) => !known.includes(used))
-      .map((used): ValidationFinding => ({
+      .map((used): RuleFinding => ({
         path: ['services', service.name, 'env', name],
         part: 'value',
         message: explain(used),
@@ -68,8 +68,8 @@ function unknownVariables(app: App, service: Service): ValidationFinding[] {
 }
 
 /** A template would have another value in each service, such as that service's own password. */
-function sharedTemplates({ services }: App, service: Service): ValidationFinding[] {
-  return Object.entries(service.env).flatMap(([name, source]): ValidationFinding[] => {
+function sharedTemplates({ services }: App, service: Service): RuleFinding[] {
+  return Object.entries(service.env).flatMap(([name, source]): RuleFinding[] => {
     if (source.kind !== 'service') return [];
     if (services.find((other) => other.name === source.service)?.env[source.key]?.kind !== 'template')
       return [];
@@ -86,7 +86,7 @@ function sharedTemplates({ services }: App, service: Service): ValidationFinding
 }
 
 /** Names with hyphens can add up to the same variable, and a service called `session` to one of the session library's. */
-function clashingAddresses(app: App, service: Service): ValidationFinding[] {
+function clashingAddresses(app: App, service: Service): RuleFinding[] {
   const names = [...layoutNames(service), ...addressedServices(app, service).flatMap(addressVariableNames)];
   const others = [
     ...Object.keys(service.env),

@@ -9,7 +9,13 @@ import { badRelease, missingImage, releaseOutcome, undoBadRelease } from './bad-
 function app(generation: number, observedGeneration: number, ...holding: string[]): AppObject {
   const conditions = holding.map((type) => ({ type, status: 'True' }));
   const metadata = { name: 'shop', generation };
-  return { apiVersion: 'v1', kind: 'App', metadata, spec: {}, status: { observedGeneration, conditions } };
+  return {
+    apiVersion: 'v1',
+    kind: 'App',
+    metadata,
+    spec: { name: 'shop', services: {} },
+    status: { observedGeneration, conditions },
+  };
 }
 
 test('only a rollback of the drill’s own release counts', () => {
@@ -32,7 +38,7 @@ test('the image that does not exist is of the same repository', () => {
     );
 });
 
-const specWith = (image: string): object => ({ name: 'shop', services: { web: { image } } });
+const specWith = (image: string): AppObject['spec'] => ({ name: 'shop', services: { web: { image } } });
 
 /**
  * Drills an App that had `web:1` when the verb began, and has `web:2` now.

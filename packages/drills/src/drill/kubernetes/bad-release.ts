@@ -1,5 +1,5 @@
 /** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
-import { sleep, UserError, valueAt } from '@holdfast/base';
+import { sleep, UserError } from '@holdfast/base';
 import {
   appCondition,
   changeApp,
@@ -89,8 +89,7 @@ function replacing(name: string, from: string, to: string): (object: AppObject) 
 }
 
 function imageOf({ spec }: AppObject, name: string): string | undefined {
-  const image = valueAt(spec, 'services', name, 'image');
-  return typeof image === 'string' ? image : undefined;
+  return spec.services[name]?.image;
 }
 
 /** The missing tag is in the same repository, so that no other registry is contacted. */

@@ -12,6 +12,7 @@ import {
   type KubeApiError,
   type KubeClient,
 } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';
@@ -24,7 +25,7 @@ const ADOPTION_ATTEMPTS = 5;
 
 export interface AppToApply {
   readonly ref: AppRef;
-  readonly spec: unknown;
+  readonly spec: AppSpec;
   /** Overrides fields that other managers have set in the spec. */
   readonly force: boolean;
   /** The hold of a restore. One that the App has stays, so that a deploy cannot release an empty database. */

@@ -7,7 +7,7 @@ import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import { findApp } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
 import type { ClusterFile } from './cluster-file.ts';
-import { sharedAddresses, withoutKeys } from './staging-copy.ts';
+import { sharedAddresses, withoutKeys, type SharedKey } from './staging-copy.ts';
 
 /** On a staging copy's App: the namespace of its original. */
 export const ORIGINAL_ANNOTATION = 'holdfast.dev/original-namespace';
@@ -50,7 +50,7 @@ export async function asExistingCopy(
   return without({ ...file, app }, [...addresses, 'backup'], target);
 }
 
-function without(file: ClusterFile, keys: readonly string[], { notify }: Target): ClusterFile {
+function without(file: ClusterFile, keys: readonly SharedKey[], { notify }: Target): ClusterFile {
   if (keys.length === 0) return file;
   notify(`The copy is deployed without ${keys.join(', ')}, which the original uses.`);
   return { ...file, spec: withoutKeys(file.spec, keys) };

@@ -1,6 +1,6 @@
 /** Completes a file with what an earlier deploy has built, for commands that build nothing. */
-import { valueAt } from '@holdfast/base';
 import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
@@ -9,15 +9,18 @@ import type { ClusterFile } from './cluster-file.ts';
 import { migrationsForImage } from './migration-files.ts';
 
 /** Returns undefined if the file's App does not exist. */
-export async function deployedSpec({ client, namespace }: Cluster, { app }: ClusterFile): Promise<unknown> {
+export async function deployedSpec(
+  { client, namespace }: Cluster,
+  { app }: ClusterFile,
+): Promise<AppSpec | undefined> {
   const live = await client
     .get<AppObject>(RESOURCE_TYPES.App, { namespace, name: app.name })
     .catch(requireAppType);
   return live?.spec;
 }
 
-export async function asDeployed(file: ClusterFile, deployed: unknown): Promise<ClusterFile> {
+export async function asDeployed(file: ClusterFile, deployed: AppSpec | undefined): Promise<ClusterFile> {
   const completed = withDeployedImages(file, deployed);
   if ((await migrationsForImage(file)) === undefined) return completed;
-  return withMigrationsImage(completed, valueAt(deployed, 'migrations', 'image'));
+  return withMigrationsImage(completed, deployed?.migrations?.image);
 }

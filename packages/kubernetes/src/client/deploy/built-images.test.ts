@@ -33,9 +33,11 @@ test("the file's own pull secrets stay", () => {
 
 test('a deploy without a registry keeps the pull secret of an earlier one, unless the file has its own list', () => {
   const secretsAfter = (name: string, more: object = {}): unknown =>
-    withDeployedAdditions(fileWith({ image: 'web' }, more), { imagePullSecrets: [{ name }] }).spec[
-      'imagePullSecrets'
-    ];
+    withDeployedAdditions(fileWith({ image: 'web' }, more), {
+      name: 'shop',
+      services: {},
+      imagePullSecrets: [{ name }],
+    }).spec['imagePullSecrets'];
   assert.deepEqual(secretsAfter('shop-registry-login'), [{ name: 'shop-registry-login' }]);
   assert.deepEqual(secretsAfter('shop-registry-login', { imagePullSecrets: [] }), []);
   assert.equal(secretsAfter('removed-from-the-file'), undefined);

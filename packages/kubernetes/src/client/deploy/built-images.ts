@@ -1,6 +1,8 @@
 /** Replaces each `build` in a file's spec with an image, because a cluster knows only images. Pure. */
-import { entriesOf, isMap, UserError, valueAt } from '@holdfast/base';
+import { UserError } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
 import type { ClusterFile } from './cluster-file.ts';
+import { mapServices } from './map-services.ts';
 import { architectureIn, onArchitecture } from './images/node-platform.ts';
 
 /** The image of a service in a preview, while its digest is unknown. */
@@ -21,54 +23,46 @@ export function withImages(
   hasPullSecret = false,
 ): ClusterFile {
   const built = builtServices(file);
-  const services = entriesOf(file.spec['services']).map(([name, service]) => [
-    name,
-    built.includes(name) && isMap(service) ? { ...service, image: imageOf(name) ?? UNBUILT } : service,
-  ]);
+  const services = mapServices(file.spec.services, (service, name) =>
+    built.includes(name) ? { ...service, image: imageOf(name) ?? UNBUILT } : service,
+  );
   const secrets = hasPullSecret ? { imagePullSecrets: [{ name: pullSecretName(file.app.name) }] } : {};
-  return { ...file, spec: { ...secrets, ...file.spec, services: Object.fromEntries(services) as unknown } };
+  return { ...file, spec: { ...secrets, ...file.spec, services } };
 }
 
-/** Makes the migrations come from an image, and not from a ConfigMap. Anything but a string stands for an unbuilt one. */
-export function withMigrationsImage(file: ClusterFile, built: unknown): ClusterFile {
+/** Makes the migrations come from an image, and not from a ConfigMap. Without `built`, it is not built yet. */
+export function withMigrationsImage(file: ClusterFile, built: string | undefined): ClusterFile {
   const { app, spec } = file;
   if (app.migrations === undefined) return file;
-  const image = typeof built === 'string' ? built : UNBUILT;
-  const keys = isMap(spec['migrations']) ? spec['migrations'] : {};
+  const image = built ?? UNBUILT;
   return {
     ...file,
     app: { ...app, migrations: { ...app.migrations, image } },
-    spec: { ...spec, migrations: { ...keys, image } },
+    spec: { ...spec, migrations: { ...spec.migrations, image } },
   };
 }
 
 /** Keeps what an earlier deploy has added to the App. */
-export function withDeployedImages(file: ClusterFile, deployed: unknown): ClusterFile {
-  const imageOf = (service: string): string | undefined => {
-    const image = valueAt(deployed, 'services', service, 'image');
-    return typeof image === 'string' ? image : undefined;
-  };
+export function withDeployedImages(file: ClusterFile, deployed: AppSpec | undefined): ClusterFile {
+  const imageOf = (service: string): string | undefined => deployed?.services[service]?.image;
   return withDeployedAdditions(withImages(file, imageOf), deployed);
 }
 
 /** Keeps the architecture and the pull secret of an earlier deploy, without which a new pod might not start. The file comes first. */
-export function withDeployedAdditions(given: ClusterFile, deployed: unknown): ClusterFile {
+export function withDeployedAdditions(given: ClusterFile, deployed: AppSpec | undefined): ClusterFile {
   const file = onArchitecture(given, architectureIn(deployed));
   const name = pullSecretName(file.app.name);
-  if (valueAt(deployed, 'imagePullSecrets', '0', 'name') !== name) return file;
+  if (deployed?.imagePullSecrets?.[0]?.name !== name) return file;
   return { ...file, spec: { imagePullSecrets: [{ name }], ...file.spec } };
 }
 
 /** @throws UserError for a service that has no image yet */
-export function withoutBuilds(services: unknown): unknown {
-  const entries = entriesOf(services).map(([name, service]) => {
-    if (!isMap(service) || service['build'] === undefined) return [name, service];
-    const { build: _, ...rest } = service;
-    if (rest['image'] !== undefined) return [name, rest];
+export function withoutBuilds(services: AppSpec['services']): AppSpec['services'] {
+  return mapServices(services, ({ build, ...service }, name) => {
+    if (build === undefined || service.image !== undefined) return service;
     throw new UserError(
       `services.${name} has \`build\` and no \`image\`, so its image is known only once it is built. ` +
         'Use holdfast deploy --registry REGISTRY, or set `image` to one that you have pushed',
     );
   });
-  return Object.fromEntries(entries);
 }

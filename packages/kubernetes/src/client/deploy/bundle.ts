@@ -1,6 +1,6 @@
 /** Everything that `deploy` sends: the App's spec and the files that it names. */
-import { isMap } from '@holdfast/base';
 import { RESOURCE_TYPES } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { AppRef } from '../app-access.ts';
 import { withoutBuilds } from './built-images.ts';
@@ -10,7 +10,7 @@ import { packServiceFiles } from './service-files.ts';
 
 export interface Bundle {
   readonly ref: AppRef;
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly spec: AppSpec;
   /** The ConfigMap with the migration files, and the Secrets with the services' files. */
   readonly files: readonly Manifest[];
 }
@@ -19,15 +19,14 @@ export interface Bundle {
 export async function bundleOf(file: ClusterFile, namespace: string): Promise<Bundle> {
   const { app, spec: written, folder } = file;
   const ref = { namespace, name: app.name };
-  const { services, secrets } = await packServiceFiles(ref, withoutBuilds(written['services']), folder);
-  const spec: Bundle['spec'] = { ...written, services };
+  const { services, secrets } = await packServiceFiles(ref, withoutBuilds(written.services), folder);
+  const spec = { ...written, services };
   const migrations = migrationsFolder(file);
   if (migrations === undefined) return { ref, spec, files: secrets };
   const map = migrationFilesMap(ref, await readMigrationFiles(migrations));
-  const keys = isMap(spec['migrations']) ? spec['migrations'] : {};
   return {
     ref,
-    spec: { ...spec, migrations: { ...keys, configMap: map.metadata.name } },
+    spec: { ...spec, migrations: { ...spec.migrations, configMap: map.metadata.name } },
     files: [map, ...secrets],
   };
 }

@@ -2,14 +2,14 @@
  * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
  */
 import type { Target } from '@holdfast/client';
-import { locateApp, type App, type Service, type ValueSource } from '@holdfast/spec';
+import { locateApp, type App, type AppSpec, type Service, type ValueSource } from '@holdfast/spec';
 import { dotenvClashes, parseMergedApp, readTexts, withPageText } from '@holdfast/spec/parse';
 import { unavailableParts } from '../../platform/objects/service-environment.ts';
 
 export interface ClusterFile {
   readonly app: App;
   /** The file as the user wrote it, merged with the values files, which becomes the App's spec. */
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly spec: AppSpec;
   readonly folder: string;
 }
 
@@ -26,7 +26,7 @@ export async function loadClusterFile({
   values = [],
 }: Pick<Target, 'app' | 'cwd' | 'values'>): Promise<ClusterFile> {
   const { file, folder } = await locateApp(path, cwd);
-  const { app, data } = parseMergedApp(await readTexts([file, ...values], cwd), (valid) =>
+  const { app, spec: written } = parseMergedApp(await readTexts([file, ...values], cwd), (valid) =>
     clusterProblems(valid).map((problem) => ({
       ...problem,
       part: 'key',
@@ -34,10 +34,10 @@ export async function loadClusterFile({
     })),
   );
   // An edit of another environment must not be a change of this one.
-  const { environments: _, ...spec } = data;
+  const { environments: _, ...spec } = written;
   if (app.maintenance?.pageFile === undefined) return { app, spec, folder };
   const whole = await withPageText(app, folder);
-  const maintenance = { ...(spec['maintenance'] as object), page: { value: whole.maintenance?.page } };
+  const maintenance = { ...spec.maintenance, page: { value: whole.maintenance?.page } };
   return { app: whole, spec: { ...spec, maintenance }, folder };
 }
 

@@ -7,12 +7,12 @@ import { isMap, orUndefined, valueAt } from '@holdfast/base';
 import { appFromData } from '@holdfast/spec/parse';
 
 /** Returns the spec without the maps that are empty in it but not in the live one, if that means the same. */
-export function withoutEmptiedMaps(spec: unknown, live: unknown): unknown {
+export function withoutEmptiedMaps<Spec>(spec: Spec, live: unknown): Spec {
   const pruned = prune(spec, live);
   if (isDeepStrictEqual(pruned, spec)) return spec;
   // Parsing fails if a required map was left out.
   const isSame = orUndefined(() => isDeepStrictEqual(appFromData(pruned), appFromData(spec)));
-  return isSame === true ? pruned : spec;
+  return isSame === true ? (pruned as Spec) : spec;
 }
 
 function prune(value: unknown, live: unknown): unknown {

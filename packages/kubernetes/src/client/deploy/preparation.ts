@@ -6,6 +6,7 @@ import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import { RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import type { Node } from '../../platform/observe/kinds.ts';
 import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
@@ -119,7 +120,7 @@ interface Destination {
   /** The platforms of the nodes that would take the controller, unless the user has chosen one. */
   readonly ofController: readonly string[];
   /** The spec of the App, if it exists. */
-  readonly live: unknown;
+  readonly live: AppSpec | undefined;
   /** Whether the nodes have several architectures. */
   readonly isMixed: boolean;
   /** Whether the App is kept on the nodes of that platform. */
@@ -184,7 +185,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
 /** Finds missing permissions, invalid values and conflicting fields before any build. The images stay as they are deployed. */
 async function tryUnbuilt(
   { cluster, file, force }: Inputs,
-  live: unknown,
+  live: AppSpec | undefined,
   controller: ControllerPlan,
   ofNamespace: readonly Step[],
 ): Promise<void> {
@@ -258,7 +259,7 @@ function pullSecretsOf(
     [ownTag(platform), version()].map((tag) => taggedName(store, { name: one, tag })),
   );
   const named = [...services, migrations, database].map((part) => valueAt(part, 'image'));
-  const isNamed = file.spec['imagePullSecrets'] !== undefined;
+  const isNamed = file.spec.imagePullSecrets !== undefined;
   const app = {
     namespace: cluster.namespace,
     name: pullSecretName(name),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UserError } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
 import { releaseBefore, rollbackBlocker, withImages } from './releases.ts';
 
 const spec = { name: 'shop', services: { web: { image: 'web:1', stop: '5s' }, api: { image: 'api:1' } } };
@@ -28,9 +29,9 @@ test('an unknown service is refused', () => {
   );
 });
 
-const past = (image: string): { at: string; spec: unknown } => ({
+const past = (image: string): { at: string; spec: AppSpec } => ({
   at: image,
-  spec: { services: { web: { image } } },
+  spec: { name: 'shop', services: { web: { image } } },
 });
 
 test('a rollback returns to the previous known good spec', () => {

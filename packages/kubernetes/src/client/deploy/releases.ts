@@ -1,6 +1,8 @@
 /** Computes the spec for `release` and `rollback`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { isMap, keysOf, UserError, valueAt } from '@holdfast/base';
+import { UserError, valueAt } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
+import { mapServices } from './map-services.ts';
 import type { PastRelease } from '../../platform/state/config-map-state-store.ts';
 
 /** This name stands for the migrations' image, in place of a service's name. */
@@ -10,23 +12,24 @@ const MIGRATIONS = 'migrations';
  * @param images the new images by service, or for `migrations`
  * @throws UserError for an unknown service
  */
-export function withImages(spec: unknown, images: Readonly<Record<string, string>>): unknown {
-  const services = keysOf(valueAt(spec, 'services'));
-  return Object.entries(images).reduce((before, [name, image]) => {
-    if (services.includes(name)) return withValue(before, ['services', name, 'image'], image);
-    if (name === MIGRATIONS && valueAt(spec, MIGRATIONS, 'image') !== undefined)
-      return withValue(before, [MIGRATIONS, 'image'], image);
+export function withImages(spec: AppSpec, images: Readonly<Record<string, string>>): AppSpec {
+  const services = Object.keys(spec.services);
+  return Object.entries(images).reduce((before, [name, image]): AppSpec => {
+    if (services.includes(name))
+      return {
+        ...before,
+        services: mapServices(before.services, (service, own) =>
+          own === name ? { ...service, image } : service,
+        ),
+      };
+    if (name === MIGRATIONS && spec.migrations?.image !== undefined)
+      return { ...before, migrations: { ...before.migrations, image } };
     throw new UserError(
       name === MIGRATIONS
         ? 'the migrations come from no image here; change the files, then: holdfast deploy'
         : `there is no service "${name}"; there are ${services.join(', ')}`,
     );
   }, spec);
-}
-
-function withValue(data: unknown, [key = '', ...rest]: readonly string[], value: unknown): unknown {
-  if (!isMap(data)) return value;
-  return { ...data, [key]: rest.length === 0 ? value : withValue(data[key], rest, value) };
 }
 
 /**
@@ -43,10 +46,10 @@ export function releaseBefore(history: readonly PastRelease[], spec: unknown): P
  * needs.
  */
 export function rollbackBlocker(
-  past: unknown,
-  { spec, status }: { readonly spec: unknown; readonly status: unknown },
+  past: Pick<AppSpec, 'migrations'>,
+  { spec, status }: { readonly spec: Pick<AppSpec, 'migrations'>; readonly status: unknown },
 ): string | undefined {
-  if (isDeepStrictEqual(valueAt(past, MIGRATIONS), valueAt(spec, MIGRATIONS))) return undefined;
+  if (isDeepStrictEqual(past.migrations, spec.migrations)) return undefined;
   const contract = (key: string): unknown => valueAt(status, MIGRATIONS, 'contract', key);
   if (contract('state') !== 'applied') return undefined;
   const files = contract('files');

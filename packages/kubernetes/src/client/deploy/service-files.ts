@@ -3,8 +3,8 @@
  * named by its content, so a changed file is a changed spec, and a rollback finds the old one.
  */
 import { resolve } from 'node:path';
-import { entriesOf, isMap, valueAt } from '@holdfast/base';
 import { readEnvFile, readNamedFile } from '@holdfast/spec/parse';
+import type { AppSpec, ServiceSpec } from '@holdfast/spec';
 import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
 import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
@@ -12,16 +12,19 @@ import type { AppRef } from '../app-access.ts';
 export const UPLOADS_PART = 'uploaded-files';
 const KEY = 'content';
 
+type FileSource = NonNullable<ServiceSpec['files']>[string];
+type VariableSet = NonNullable<ServiceSpec['envFrom']>[number];
+
 export interface PackedServices {
   /** The spec's `services`, with a reference to a Secret in place of each file. */
-  readonly services: Readonly<Record<string, unknown>>;
+  readonly services: AppSpec['services'];
   readonly secrets: readonly Manifest[];
 }
 
 /** @throws UserError for a file that is missing, too large or invalid */
 export async function packServiceFiles(
   ref: AppRef,
-  services: unknown,
+  services: AppSpec['services'],
   folder: string,
 ): Promise<PackedServices> {
   const secrets = new Map<string, Manifest>();
@@ -34,45 +37,34 @@ export async function packServiceFiles(
     secrets.set(name, manifest('v1 Secret', name, about, { type: 'Opaque', immutable: true, data }));
     return name;
   };
-  const pathIn = (source: unknown): string | undefined => {
-    const file = valueAt(source, 'file');
-    return typeof file === 'string' ? resolve(folder, file) : undefined;
+  const packFile = async (source: FileSource, where: string): Promise<FileSource> => {
+    if (source.file === undefined) return source;
+    const content = await readNamedFile(resolve(folder, source.file), where);
+    return { secret: upload({ [KEY]: content }), key: KEY };
   };
-  const packFile = async (source: unknown, where: string): Promise<unknown> => {
-    const path = pathIn(source);
-    return path === undefined
-      ? source
-      : { secret: upload({ [KEY]: await readNamedFile(path, where) }), key: KEY };
-  };
-  const packSet = async (source: unknown, where: string): Promise<unknown> => {
-    const path = pathIn(source);
-    return path === undefined ? source : { secret: upload(await readEnvFile(path, where)) };
+  const packSet = async (source: VariableSet, where: string): Promise<VariableSet> => {
+    if (source.file === undefined) return source;
+    return { secret: upload(await readEnvFile(resolve(folder, source.file), where)) };
   };
   const packed = await mapEntries(services, async (service, name) => {
-    const files = valueAt(service, 'files');
-    const sets = valueAt(service, 'envFrom');
-    return {
-      ...(service as object),
-      ...(isMap(files)
-        ? {
-            files: await mapEntries(files, (source, path) =>
-              packFile(source, `services.${name}.files.${path}`),
-            ),
-          }
-        : {}),
-      ...(Array.isArray(sets)
-        ? { envFrom: await Promise.all(sets.map((set) => packSet(set, `services.${name}.envFrom`))) }
-        : {}),
-    };
+    const { files, envFrom } = service;
+    const result = { ...service };
+    if (files !== undefined)
+      result.files = await mapEntries(files, (source, path) =>
+        packFile(source, `services.${name}.files.${path}`),
+      );
+    if (envFrom !== undefined)
+      result.envFrom = await Promise.all(envFrom.map((set) => packSet(set, `services.${name}.envFrom`)));
+    return result;
   });
   return { services: packed, secrets: [...secrets.values()] };
 }
 
-async function mapEntries(
-  map: unknown,
-  convert: (value: unknown, key: string) => Promise<unknown>,
-): Promise<Record<string, unknown>> {
-  const converted: Record<string, unknown> = {};
-  for (const [key, value] of entriesOf(map)) converted[key] = await convert(value, key);
+async function mapEntries<Value>(
+  map: Readonly<Record<string, Value>>,
+  convert: (value: Value, key: string) => Promise<Value>,
+): Promise<Record<string, Value>> {
+  const converted: Record<string, Value> = {};
+  for (const [key, value] of Object.entries(map)) converted[key] = await convert(value, key);
   return converted;
 }

@@ -1,5 +1,6 @@
 /** Reads which images an application's App names, and which its pods have pulled. */
 import { valueAt } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
 import { selectorOf } from '../../platform/objects/names.ts';
 import type { Pod } from '../../platform/observe/kinds.ts';
 import { readApp } from '../app-access.ts';
@@ -14,7 +15,7 @@ export interface PulledImage {
 }
 
 export interface Deployed {
-  readonly spec: unknown;
+  readonly spec: AppSpec;
   readonly pulled: readonly PulledImage[];
   /** The image of the newest router, which is Holdfast's own. */
   readonly holdfast: string | undefined;

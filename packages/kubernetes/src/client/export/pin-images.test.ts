@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { valueAt } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
 import type { Deployed } from './deployed-images.ts';
 import { pinImages } from './pin-images.ts';
 
@@ -10,14 +11,14 @@ const HOLDFAST = `registry.example:5000/holdfast:1@${A}`;
 
 function cluster(live: string, ...pulled: (readonly [image: string, imageID: string])[]): Deployed {
   return {
-    spec: { services: { web: { image: live } }, migrations: { image: live } },
+    spec: { name: 'shop', services: { web: { image: live } }, migrations: { image: live } },
     pulled: pulled.map(([image, imageID]) => ({ image, imageID })),
     holdfast: HOLDFAST,
   };
 }
 
 function pinned(image: string, deployed: Deployed): unknown {
-  const { spec } = pinImages({ services: { web: { image } } }, undefined, deployed);
+  const { spec } = pinImages({ name: 'shop', services: { web: { image } } }, undefined, deployed);
   return valueAt(spec, 'services', 'web', 'image');
 }
 
@@ -47,9 +48,13 @@ test('pods that run different digests of one tag, and a malformed digest, are re
 
 test('a build is replaced with its deployed image, and is refused without one', () => {
   const built = { build: { context: '.' } };
-  const written = { services: { web: built }, migrations: { ...built, image: 'old:1' } };
+  const written = { name: 'shop', services: { web: built }, migrations: { ...built, image: 'old:1' } };
   const { spec, notes } = pinImages(written, undefined, cluster(`web@${A}`));
-  assert.deepEqual(spec, { services: { web: { image: `web@${A}` } }, migrations: { image: `web@${A}` } });
+  assert.deepEqual(spec, {
+    name: 'shop',
+    services: { web: { image: `web@${A}` } },
+    migrations: { image: `web@${A}` },
+  });
   assert.equal(notes.length, 2);
   assert.throws(() => pinImages(written, HOLDFAST), /services\.web\.image: it is built by `holdfast deploy`/);
 });
@@ -58,10 +63,11 @@ test('one error lists every image without a digest', () => {
   const podPatch = {
     spec: { containers: [{ name: 'web' }, { image: 'a' }], initContainers: [{ image: 'b' }] },
   };
-  const spec = {
+  const spec: AppSpec = {
+    name: 'shop',
     services: { web: { image: 'c', podPatch } },
     migrations: { image: 'd' },
-    database: { image: 'e' },
+    database: { topology: 'single', image: 'e' },
   };
   assert.throws(
     () => pinImages(spec, 'holdfast:1'),
@@ -70,7 +76,7 @@ test('one error lists every image without a digest', () => {
 });
 
 test("Holdfast's image is split as the chart expects", () => {
-  assert.deepEqual(pinImages({}, HOLDFAST).holdfast, {
+  assert.deepEqual(pinImages({ name: 'shop', services: {} }, HOLDFAST).holdfast, {
     repository: 'registry.example:5000/holdfast',
     tag: '1',
     digest: A,

@@ -1,8 +1,13 @@
 /** Gives every image of a spec its digest, from the file, the deployed App or its pods, in that order. Pure. */
-import { isMap, keysOf, UserError, valueAt } from '@holdfast/base';
+import { isMap, UserError, valueAt } from '@holdfast/base';
+import type { AppSpec } from '@holdfast/spec';
 import type { Deployed } from './deployed-images.ts';
 
-type Spec = Readonly<Record<string, unknown>>;
+/** A map with an image: a service, one of its extra containers, the migrations or the database. */
+interface ImageOwner {
+  image?: string | undefined;
+  build?: unknown;
+}
 
 export interface ImageParts {
   readonly repository: string;
@@ -13,7 +18,7 @@ export interface ImageParts {
 
 export interface Pinned {
   /** The spec with pinned images, and without `build`. */
-  readonly spec: Spec;
+  readonly spec: AppSpec;
   readonly holdfast: ImageParts;
   /** All images, by their key in the chart's values. */
   readonly images: Readonly<Record<string, string>>;
@@ -29,19 +34,19 @@ const REFERENCE = /^([a-z0-9][\w./:-]*?)(?::(\w[\w.-]*))?(?:@(sha256:[0-9a-f]{64
  * @param holdfastImage the image of the chart's hooks, if the user has named it
  * @throws UserError that lists every image whose digest is unknown
  */
-export function pinImages(written: Spec, holdfastImage: string | undefined, deployed?: Deployed): Pinned {
+export function pinImages(written: AppSpec, holdfastImage: string | undefined, deployed?: Deployed): Pinned {
   const spec = structuredClone(written);
   const pins = new Map<string, Pin>();
   const notes: string[] = [];
-  for (const path of imageOwners(spec)) {
-    const owner = valueAt(spec, ...path) as Record<string, unknown>;
-    const key = [...path, 'image'].join('.');
-    const live = valueAt(deployed?.spec, ...path, 'image');
-    const isBuilt = owner['build'] !== undefined;
-    const pin = isBuilt ? pinBuilt(live, deployed) : pinNamed(String(owner['image']), live, deployed);
+  const liveOwners = deployed && imageOwners(deployed.spec);
+  for (const [path, owner] of imageOwners(spec)) {
+    const key = `${path}.image`;
+    const live = liveOwners?.get(path)?.image;
+    const isBuilt = owner.build !== undefined;
+    const pin = isBuilt ? pinBuilt(live, deployed) : pinNamed(String(owner.image), live, deployed);
     if (isBuilt) notes.push(`${key} is the deployed build, without later changes to its source`);
-    delete owner['build'];
-    if ('image' in pin) owner['image'] = pin.image;
+    delete owner.build;
+    if ('image' in pin) owner.image = pin.image;
     pins.set(key, pin);
   }
   pins.set(HOLDFAST_KEY, pinHoldfast(holdfastImage, deployed));
@@ -50,26 +55,30 @@ export function pinImages(written: Spec, holdfastImage: string | undefined, depl
 }
 
 /** Marks the migrations as an image that `deploy` builds, so that they are pinned like a service with `build`. */
-export function withBuiltMigrations(spec: Spec): Spec {
-  return { ...spec, migrations: { ...(isMap(spec['migrations']) ? spec['migrations'] : {}), build: {} } };
+export function withBuiltMigrations(spec: AppSpec): AppSpec {
+  const migrations = { ...spec.migrations, build: {} };
+  return { ...spec, migrations };
 }
 
-/** Returns the paths of the maps that have an `image` or a `build`. */
-function imageOwners(spec: Spec): string[][] {
-  const containers = (path: string[]): string[][] => {
-    const list = valueAt(spec, ...path);
-    return Array.isArray(list) ? list.map((_, index) => [...path, String(index)]) : [];
+/** Returns the maps that have an `image` or a `build`, by their dotted path. */
+function imageOwners({ services, migrations, database }: AppSpec): Map<string, ImageOwner> {
+  const owners = new Map<string, ImageOwner>();
+  const add = (path: string, owner: ImageOwner | undefined): void => {
+    if (owner !== undefined && (owner.image ?? owner.build) !== undefined) owners.set(path, owner);
   };
-  const services = keysOf(spec['services']).flatMap((name) => [
-    ['services', name],
-    ...['initContainers', 'containers'].flatMap((key) =>
-      containers(['services', name, 'podPatch', 'spec', key]),
-    ),
-  ]);
-  return [...services, ['migrations'], ['database']].filter((path) => {
-    const owner = valueAt(spec, ...path);
-    return isMap(owner) && (owner['image'] ?? owner['build']) !== undefined;
-  });
+  for (const [name, service] of Object.entries(services)) {
+    add(`services.${name}`, service);
+    // The schema does not look inside a pod patch.
+    for (const key of ['initContainers', 'containers']) {
+      const containers = valueAt(service.podPatch, 'spec', key);
+      if (!Array.isArray(containers)) continue;
+      for (const [index, container] of containers.entries())
+        if (isMap(container)) add(`services.${name}.podPatch.spec.${key}.${index}`, container);
+    }
+  }
+  add('migrations', migrations);
+  add('database', database);
+  return owners;
 }
 
 function pinBuilt(live: unknown, deployed: Deployed | undefined): Pin {

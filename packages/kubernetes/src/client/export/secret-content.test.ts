@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { migrationFilesMap } from '../deploy/migration-files.ts';
 import { refuseSecrets, type ExportContent } from './secret-content.ts';
 
-const NOTHING: ExportContent = { spec: { name: 'shop' }, mounted: [], uploads: [] };
+const NOTHING: ExportContent = { spec: { name: 'shop', services: {} }, mounted: [], uploads: [] };
 
 function mounting(file: string, text: string): Partial<ExportContent> {
   return { mounted: [{ service: 'web', path: '/etc/app', file, content: Buffer.from(text) }] };
@@ -29,7 +29,12 @@ test('secrets are refused with what to create, and without their value', () => {
     web({ envFrom: [{ secret: 'mail' }, { file: 'settings' }] }),
     web({ env: { MAIL_PASSWORD: { value: 'hunter2' } } }),
     web({ files: { '/etc/app': { value: 'token: hunter2' } } }),
-    { spec: { name: 'shop', database: { url: { value: 'mysql://shop:hunter2@db/shop' } } } },
+    {
+      spec: {
+        ...NOTHING.spec,
+        database: { topology: 'external' as const, url: { value: 'mysql://shop:hunter2@db/shop' } },
+      },
+    },
     { uploads: [migrationFilesMap({ name: 'shop', namespace: 'a' }, flyway)] },
   ])
     assert.throws(

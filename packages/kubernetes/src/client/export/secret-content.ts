@@ -1,11 +1,12 @@
 /** Keeps secrets out of an exported chart, which is meant to be committed. Messages name the key, and never its value. */
 import { resolve } from 'node:path';
-import { entriesOf, UserError, valueAt } from '@holdfast/base';
+import { UserError, valueAt } from '@holdfast/base';
 import { textDecoder } from '@holdfast/base/files';
 import { shellWord } from '@holdfast/base/text';
 import { kindByContent } from '@holdfast/init/build-context';
 import { placeholderFile } from '@holdfast/migrator/files';
 import { readNamedFile } from '@holdfast/spec/parse';
+import type { AppSpec, ServiceSpec } from '@holdfast/spec';
 import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { ClusterFile } from '../deploy/cluster-file.ts';
 
@@ -21,7 +22,7 @@ export interface MountedFile {
 
 export interface ExportContent {
   /** The spec before its files are replaced with references to uploads. */
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly spec: AppSpec;
   readonly mounted: readonly MountedFile[];
   readonly uploads: readonly Manifest[];
 }
@@ -41,10 +42,9 @@ const SIGNS: readonly (readonly [RegExp, string])[] = [
 /** @throws UserError for a file that cannot be read */
 export async function readMountedFiles({ spec, folder }: ClusterFile): Promise<MountedFile[]> {
   const mounted: MountedFile[] = [];
-  for (const [service, keys] of entriesOf(spec['services']))
-    for (const [path, source] of entriesOf(valueAt(keys, 'files'))) {
-      const file = valueAt(source, 'file');
-      if (typeof file !== 'string') continue;
+  for (const [service, { files = {} }] of Object.entries(spec.services))
+    for (const [path, { file }] of Object.entries(files)) {
+      if (file === undefined) continue;
       const content = await readNamedFile(resolve(folder, file), `services.${service}.files.${path}`);
       mounted.push({ service, path, file, content });
     }
@@ -53,12 +53,12 @@ export async function readMountedFiles({ spec, folder }: ClusterFile): Promise<M
 
 /** Pure. @throws UserError that lists everything that is, or looks like, a secret, each with the Secret to create */
 export function refuseSecrets({ spec, mounted, uploads }: ExportContent): void {
-  const app = String(spec['name']);
+  const app = spec.name;
   const problems = [
-    ...entriesOf(spec['services']).flatMap(([name, service]) => inService(app, name, service)),
+    ...Object.entries(spec.services).flatMap(([name, service]) => inService(app, name, service)),
     ...mounted.flatMap((file) => inMountedFile(app, file)),
-    ...['url', 'replicas'].flatMap((key) =>
-      inLiteral(`database.${key}`, valueAt(spec, 'database', key), `${app}-external-database`, key),
+    ...(['url', 'replicas'] as const).flatMap((key) =>
+      inLiteral(`database.${key}`, spec.database?.[key]?.value, `${app}-external-database`, key),
     ),
     ...uploads.flatMap(inPlaceholders),
   ];
@@ -68,30 +68,27 @@ export function refuseSecrets({ spec, mounted, uploads }: ExportContent): void {
     );
 }
 
-function inService(app: string, name: string, service: unknown): string[] {
+function inService(app: string, name: string, { envFrom = [], env = {}, files = {} }: ServiceSpec): string[] {
   const where = `services.${name}`;
   const secret = `${app}-${name}`;
-  const sets = valueAt(service, 'envFrom');
   return [
-    ...(Array.isArray(sets) ? sets : []).flatMap((set, index) => {
-      const file = valueAt(set, 'file');
+    ...envFrom.flatMap(({ file }, index) => {
       const own = `${secret}-env-${index + 1}`;
-      if (typeof file !== 'string') return [];
+      if (file === undefined) return [];
       const create = `${own} --from-env-file=${shellWord(file)}   # first remove quotes and trailing comments, which kubectl keeps`;
       return [problem(`${where}.envFrom: ${file} is an env file`, create, `{ secret: ${own} }`)];
     }),
-    ...entriesOf(valueAt(service, 'env')).flatMap(([variable, source]) =>
-      inLiteral(`${where}.env.${variable}`, source, `${secret}-env`, variable),
+    ...Object.entries(env).flatMap(([variable, source]) =>
+      inLiteral(`${where}.env.${variable}`, source.value, `${secret}-env`, variable),
     ),
-    ...entriesOf(valueAt(service, 'files')).flatMap(([path, source]) =>
-      inLiteral(`${where}.files.${path}`, source, fileSecret(secret, path), 'content'),
+    ...Object.entries(files).flatMap(([path, source]) =>
+      inLiteral(`${where}.files.${path}`, source.value, fileSecret(secret, path), 'content'),
     ),
   ];
 }
 
-function inLiteral(where: string, source: unknown, secret: string, key: string): string[] {
-  const value = valueAt(source, 'value');
-  const sign = typeof value === 'string' ? signIn(`${key}=${value}`) : undefined;
+function inLiteral(where: string, value: string | undefined, secret: string, key: string): string[] {
+  const sign = value === undefined ? undefined : signIn(`${key}=${value}`);
   return sign === undefined ? [] : [keyProblem(`${where} seems to have ${sign}`, secret, key, 'FILE')];
 }
 

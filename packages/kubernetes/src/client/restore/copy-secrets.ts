@@ -1,6 +1,6 @@
 /** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
 import { randomBytes } from 'node:crypto';
-import { entriesOf, UserError, valueAt } from '@holdfast/base';
+import { UserError } from '@holdfast/base';
 import { shellWord } from '@holdfast/base/text';
 import type { Target } from '@holdfast/client';
 import { isKept, requireKeepable, shellCredentials } from '@holdfast/client/backup';
@@ -38,18 +38,15 @@ export async function refuseOriginalsFiles(
   keep: readonly string[] = [],
 ): Promise<void> {
   const { app, spec, folder } = await loadClusterFile(target);
-  const { services: packed } = await packServiceFiles(ref, spec['services'], folder);
-  const uploads = entriesOf(spec['services']).flatMap(([name, service]) =>
-    [
-      ...[valueAt(service, 'envFrom')].flat().map((_, index) => ['envFrom', String(index)]),
-      ...entriesOf(valueAt(service, 'files')).flatMap(([path]) =>
-        path.startsWith('/run/secrets/') ? [['files', path]] : [],
-      ),
-    ].flatMap((path) => {
-      const file = valueAt(service, ...path, 'file');
-      return typeof file === 'string' ? [{ file, secret: valueAt(packed, name, ...path, 'secret') }] : [];
-    }),
-  );
+  const { services: packed } = await packServiceFiles(ref, spec.services, folder);
+  const uploads = Object.entries(spec.services)
+    .flatMap(([name, { envFrom = [], files = {} }]) => [
+      ...envFrom.map(({ file }, index) => ({ file, secret: packed[name]?.envFrom?.[index]?.secret })),
+      ...Object.entries(files)
+        .filter(([path]) => path.startsWith('/run/secrets/'))
+        .map(([path, { file }]) => ({ file, secret: packed[name]?.files?.[path]?.secret })),
+    ])
+    .flatMap(({ file, secret }) => (file === undefined ? [] : [{ file, secret }]));
   requireKeepable(
     app,
     keep,

@@ -1,7 +1,7 @@
 /** The part of `restore --from` and `--into` that is a deployment. It goes through `deploy`'s own steps. */
 import { credentialKeys } from '@holdfast/backup/options';
 import { NOT_RESTORED_YET } from '@holdfast/backup/status';
-import { UserError, valueAt } from '@holdfast/base';
+import { UserError } from '@holdfast/base';
 import { targetFlags, type Target } from '@holdfast/client';
 import { keepCredentials, type RebuildRequest } from '@holdfast/client/backup';
 import { RESOURCE_TYPES } from '@holdfast/kube';
@@ -64,8 +64,7 @@ export async function deployForRestore(
       restore: { hold, original },
     });
   };
-  if (hold === undefined && copyOf === undefined && valueAt(live?.spec, 'backup') !== undefined)
-    return deploy;
+  if (hold === undefined && copyOf === undefined && live?.spec.backup !== undefined) return deploy;
   if (live !== undefined && hold !== undefined) await annotate(cluster, ANNOTATIONS.hold, hold);
   await deploy();
   if (copyOf !== undefined) {

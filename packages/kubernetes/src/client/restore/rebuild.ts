@@ -6,7 +6,7 @@
 import type { ApplicationState } from '@holdfast/backup';
 import { isBucket } from '@holdfast/backup/options';
 import { NOT_RESTORED_YET } from '@holdfast/backup/status';
-import { defined, isMap, UserError } from '@holdfast/base';
+import { defined, UserError } from '@holdfast/base';
 import { timeText } from '@holdfast/base/text';
 import { targetFlags, type Target } from '@holdfast/client';
 import {
@@ -269,7 +269,7 @@ async function sourceOfCopy(
   };
 }
 
-function withoutBackup({ spec }: AppObject): { spec: object } {
-  const { backup: _, ...rest } = isMap(spec) ? spec : {};
+function withoutBackup({ spec }: AppObject): Pick<AppObject, 'spec'> {
+  const { backup: _, ...rest } = spec;
   return { spec: rest };
 }

@@ -1,5 +1,6 @@
 /** The fields that Holdfast reads from Kubernetes objects, and helpers to read them. */
 import type { KubeObject } from '@holdfast/kube';
+import type { AppSpec } from '@holdfast/spec';
 import { PORTS, SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
 
 export interface Condition {
@@ -11,8 +12,8 @@ export interface Condition {
 }
 
 export interface AppObject extends KubeObject {
-  /** The content of `holdfast.yaml`. */
-  readonly spec: unknown;
+  /** The content of `holdfast.yaml`. The CRD guarantees its shape, but only parsing it shows that it is valid. */
+  readonly spec: AppSpec;
   readonly status?: Readonly<Record<string, unknown>>;
 }
 

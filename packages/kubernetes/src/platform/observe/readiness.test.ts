@@ -9,7 +9,7 @@ function app(generation: number, observedGeneration: number, conditions: readonl
     apiVersion: 'holdfast.dev/v1alpha1',
     kind: 'App',
     metadata: { name: 'shop', generation },
-    spec: {},
+    spec: { name: 'shop', services: {} },
     status,
   };
 }

@@ -13,7 +13,7 @@ import { stateEntryText } from './state-encoding.ts';
 const NOW = Date.parse('2026-01-01T10:00:00Z');
 const OWNER = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', name: 'shop', uid: 'u' };
 
-function spec(number: number): object {
+function spec(number: number): AppObject['spec'] {
   return {
     name: 'shop',
     services: { web: { image: `web:${String(number)}`, instances: { min: 2, max: 5 } } },
@@ -111,14 +111,14 @@ test('the last known good specs are kept for rollback, without consecutive dupli
 });
 
 /** Returns a spec of about this many bytes. */
-function large(number: number, size: number, filling: (service: number) => string): object {
-  const value = (index: number): object => ({ value: filling(index) });
+function large(number: number, size: number, filling: (service: number) => string): AppObject['spec'] {
+  const value = (index: number): { value: string } => ({ value: filling(index) });
   const env = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`V${String(n)}`, value(n)]));
   assert.ok(Math.abs(JSON.stringify(env).length - size) < size / 10);
   return { name: 'shop', services: { web: { image: `web:${String(number)}`, env } } };
 }
 
-async function afterReleases(count: number, specOf: (number: number) => object): Promise<Desk> {
+async function afterReleases(count: number, specOf: (number: number) => AppObject['spec']): Promise<Desk> {
   const desk = new Desk();
   for (let number = 1; number <= count; number += 1) {
     const object = { ...app(number), spec: specOf(number) };
@@ -138,7 +138,7 @@ const LARGE = [
 
 for (const [size, count] of LARGE) {
   test(`${String(count)} releases of ${String(size / 1_000)} KB fit into a ConfigMap`, async () => {
-    const specOf = (number: number): object =>
+    const specOf = (number: number): AppObject['spec'] =>
       large(number, size, (n) => `${String(n)} ü `.padEnd(size / 100, 'some words '));
     const { memory } = await afterReleases(count, specOf);
     const kept = [1, 2, 3, 4, 5, 6].slice(0, count).slice(-5);
@@ -155,7 +155,7 @@ for (const [size, count] of LARGE) {
 }
 
 test('if the data cannot be compressed, the oldest releases are dropped', async () => {
-  const specOf = (number: number): object =>
+  const specOf = (number: number): AppObject['spec'] =>
     large(number, 300_000, (n) =>
       createHash('shake256', { outputLength: 1_500 })
         .update(`${String(number)} ${String(n)}`)

@@ -13,7 +13,7 @@ import type {
 import { rolloutRequestsSchema, type RolloutRequests } from '@holdfast/engine/status';
 import type { Canaries } from '@holdfast/engine/watchers';
 import type { KubeClient, OwnerReference } from '@holdfast/kube';
-import type { App } from '@holdfast/spec';
+import type { App, AppSpec } from '@holdfast/spec';
 import { unlessEmpty } from '@holdfast/spec/parse';
 import { digest, manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
@@ -26,7 +26,7 @@ const HISTORY = 5;
 export interface PastRelease {
   /** An RFC 3339 timestamp. */
   readonly at: string;
-  readonly spec: unknown;
+  readonly spec: AppSpec;
 }
 
 export interface ConfigMapStateInput {

@@ -8,7 +8,7 @@ const NAME = 'holdfast.dev/release';
 
 function app(spec: object, annotations: Record<string, string>): AppObject {
   const metadata = { name: 'shop', namespace: 'shop', resourceVersion: '7', annotations };
-  return { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', metadata, spec };
+  return { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', metadata, spec: spec as AppObject['spec'] };
 }
 
 /** Returns the objects that are written for an App. */

@@ -21,7 +21,7 @@ async function reported(
     apiVersion: 'holdfast.dev/v1alpha1',
     kind: 'App',
     metadata: { name: 'shop', namespace: 'team', generation, resourceVersion: '5' },
-    spec: {},
+    spec: { name: 'shop', services: {} },
   };
   let writes = 0;
   const client = {

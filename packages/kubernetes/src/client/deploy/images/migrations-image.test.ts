@@ -22,7 +22,7 @@ async function folderWith(
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-migrations-image-'));
   await mkdir(join(folder, 'migrations'));
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, 'migrations', name), text);
-  const spec = {
+  const spec: ClusterFile['spec'] = {
     name: 'shop',
     services: { web: { image: 'web' } },
     database: { topology: 'single' },

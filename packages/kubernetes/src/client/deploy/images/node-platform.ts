@@ -1,6 +1,7 @@
 /** Decides for which platform images are built, and keeps their pods on its nodes. Pure. */
-import { entriesOf, isMap, UserError, valueAt, type Environment } from '@holdfast/base';
-import type { App } from '@holdfast/spec';
+import { UserError, valueAt, type Environment } from '@holdfast/base';
+import type { App, AppSpec } from '@holdfast/spec';
+import { mapServices } from '../map-services.ts';
 import { ARCHITECTURE_LABEL } from '../../../platform/objects/names.ts';
 import type { Node } from '../../../platform/observe/kinds.ts';
 import { isWorker } from '../../../platform/observe/placement.ts';
@@ -52,10 +53,11 @@ export function platformsOf(nodes: readonly Node[]): string[] {
   return [...new Set(all.filter((platform) => platform.startsWith('linux/')))];
 }
 
+type HasNodeSelector = Pick<AppSpec, 'nodeSelector'>;
+
 /** Returns the architecture that the spec of an App or a pod selects. */
-export function architectureIn(spec: unknown): string | undefined {
-  const architecture = valueAt(spec, 'nodeSelector', ARCHITECTURE_LABEL);
-  return typeof architecture === 'string' ? architecture : undefined;
+export function architectureIn(spec: HasNodeSelector | undefined): string | undefined {
+  return spec?.nodeSelector?.[ARCHITECTURE_LABEL];
 }
 
 /**
@@ -66,16 +68,16 @@ export function architectureIn(spec: unknown): string | undefined {
 export function onArchitecture(file: ClusterFile, architecture: string | undefined): ClusterFile {
   if (architecture === undefined || file.app.services.every(({ build }) => build === undefined)) return file;
   if (architectureIn(file.spec) !== undefined) return file;
-  const selecting = (owner: unknown): unknown =>
-    isMap(owner) && isMap(owner['nodeSelector'])
-      ? { ...owner, nodeSelector: { [ARCHITECTURE_LABEL]: architecture, ...owner['nodeSelector'] } }
-      : owner;
+  const selecting = <Owner extends HasNodeSelector>(owner: Owner): Owner =>
+    owner.nodeSelector === undefined
+      ? owner
+      : { ...owner, nodeSelector: { [ARCHITECTURE_LABEL]: architecture, ...owner.nodeSelector } };
   const { services, database } = file.spec;
   const spec = selecting({
     nodeSelector: {},
     ...file.spec,
-    services: Object.fromEntries(entriesOf(services).map(([name, service]) => [name, selecting(service)])),
+    services: mapServices(services, selecting),
     ...(database === undefined ? {} : { database: selecting(database) }),
   });
-  return { ...file, spec: spec as ClusterFile['spec'] };
+  return { ...file, spec };
 }
