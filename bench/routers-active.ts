@@ -6,8 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { Informer } from '@holdfast/kube/controllers';
 import { namesOf, type Pod } from '@holdfast/kubernetes/drills';
-import { routerStates, tokenSecret, type RouterStates, type Secret } from '@holdfast/kubernetes/testing';
-import { decodeTableText } from '@holdfast/router/plan';
+import {
+  decodeTableText,
+  routerStates,
+  tokenSecret,
+  type RouterStates,
+  type Secret,
+} from '@holdfast/kubernetes/testing';
 import type { Community } from '../e2e/kubernetes/support/community.ts';
 
 const APP = 'community';

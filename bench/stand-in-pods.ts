@@ -2,8 +2,12 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { PORTS, SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
-import type { ConfigMap } from '@holdfast/kubernetes/testing';
-import { decodeStructure, STRUCTURE_KEY, type RouterState } from '@holdfast/router/plan';
+import {
+  decodeStructure,
+  STRUCTURE_KEY,
+  type ConfigMap,
+  type RouterState,
+} from '@holdfast/kubernetes/testing';
 
 /** Returns the objects in the pod's namespace. */
 export type Neighbors = () => { readonly pods: readonly Pod[]; readonly maps: readonly ConfigMap[] };

@@ -9,16 +9,15 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { UserError } from '@holdfast/base';
-import { PLATFORMS } from '@holdfast/cli/testing';
+import { dumpDatabase, PLATFORMS } from '@holdfast/cli/testing';
 import { connect } from '@holdfast/client';
-import { dumpDatabase } from '@holdfast/client/database';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { connectionOptions, lockName, streamRows } from '@holdfast/mariadb';
+import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { runMigrations } from '@holdfast/migrator';
 import { readMigrations } from '@holdfast/migrator/files';
 import { importDump, SourceDatabase, type ImportOptions, type ImportReport } from '@holdfast/migrator/import';
-import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { eventually } from '@holdfast/router/testing/haproxy';
-import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { ask, assertShop, assertShopSells, dumpFile } from './dumps/shop.ts';
 
 const FILE = `name: app

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import type { ImportResult } from '@holdfast/client/database';
-import { ask, assertShop, assertShopSells, dumpFile } from '../database/dumps/shop.ts';
+import type { ImportResult } from '@holdfast/cli/testing';
 import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
 import { eventually } from '@holdfast/router/testing/haproxy';
 import { services } from '@holdfast/testing/services';
+import { ask, assertShop, assertShopSells, dumpFile } from '../database/dumps/shop.ts';
 import { isSafe, succeeds, urlOf } from './database.ts';
 
 const files = {

@@ -7,12 +7,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { PLATFORMS } from '@holdfast/cli/testing';
-import { importVolume } from '@holdfast/client/operations';
-import { END_MARKER, IMPORT_SCRIPT } from '@holdfast/client/testing';
-import { until } from '@holdfast/testing/until';
+import { END_MARKER, IMPORT_SCRIPT, importVolume, PLATFORMS } from '@holdfast/cli/testing';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { channel, ECHO_COMMAND, echoCall } from '@holdfast/testing/http2-service';
+import { until } from '@holdfast/testing/until';
 import { checkTransfers } from '../support/volume-transfers.ts';
 
 let app: AppFolder;

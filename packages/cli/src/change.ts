@@ -2,15 +2,9 @@
 import { EXIT_FAILED, UserError } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
 import { connect, describeProblems, targetFlags, type AppClient } from '@holdfast/client';
-import {
-  isDecided,
-  readinessOfParts,
-  readinessOfRelease,
-  restartOperation,
-  scaleOperation,
-  usersCutOff,
-  type Operation,
-} from '@holdfast/client/operations';
+import { restartOperation, scaleOperation, type Operation } from '@holdfast/client/operations';
+import { isDecided, readinessOfParts, readinessOfRelease } from './operations/readiness.ts';
+import { usersCutOff } from './operations/users-cut-off.ts';
 import type { AppStatus, Status } from '@holdfast/engine/status';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { reportUnfinished } from './display/follow-rollout.ts';

@@ -4,7 +4,6 @@ import { counted, duration, printable, timeText } from '@holdfast/base/text';
 import { platformOf, targetFlags } from '@holdfast/client';
 import {
   changeText,
-  preparedAdvice,
   queriesOf,
   rowsText,
   shortDuration,
@@ -12,6 +11,7 @@ import {
   type Top,
   type TopConnection,
 } from '@holdfast/client/database';
+import { preparedAdvice } from './operations/database/lock-waits.ts';
 import { killOperation } from '@holdfast/client/operations';
 import {
   changedQueries,

@@ -5,15 +5,10 @@ import { createInterface } from 'node:readline/promises';
 import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
 import { counted, duration, printable } from '@holdfast/base/text';
 import { connect, targetFlags, type AppClient, type Target } from '@holdfast/client';
-import {
-  databaseClients,
-  importDatabase,
-  importInitialData,
-  restartAndWait,
-  type ImportRequest,
-  type ImportResult,
-} from '@holdfast/client/database';
-import { switchMaintenance } from '@holdfast/client/operations';
+import { databaseClients, restartAndWait } from './operations/database/restart-after-import.ts';
+import { importDatabase, type ImportRequest, type ImportResult } from './operations/database/import.ts';
+import { importInitialData } from './operations/database/initial-data.ts';
+import { switchMaintenance } from './operations/maintenance.ts';
 import { connectionUrl, parseConnectionUrl, redacted } from '@holdfast/mariadb';
 import { SourceDatabase } from '@holdfast/migrator/import';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';

@@ -6,11 +6,10 @@ import {
   acceptData,
   databaseHealth,
   replicationState,
-  rotateLogin,
-  rotatePasswords,
   withAlignedPositions,
-  type TunnelRequest,
 } from '@holdfast/client/database';
+import { rotateLogin, rotatePasswords } from './operations/database/rotate-passwords.ts';
+import type { TunnelRequest } from './operations/database/tunnel.ts';
 import { switchoverOperation } from '@holdfast/client/operations';
 import type { AppStatus, MemberStatus } from '@holdfast/engine/status';
 import { comparisonLines, isDiffering, needsOperator } from '@holdfast/mariadb-ha/status';

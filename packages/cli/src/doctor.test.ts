@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toYaml } from '@holdfast/base/yaml';
-import { fileLines, productionChecklist, type ChecklistItem } from '@holdfast/client/testing';
-import { parseMergedApp } from '@holdfast/spec/parse';
+import { fileLines } from './operations/production/file-lines.ts';
+import { productionChecklist, type ChecklistItem } from './operations/production/checklist.ts';
+import { parseMergedApp } from '@holdfast/spec/testing';
 import { renderLines } from './doctor.ts';
 
 const web = { run: 'node web.js', image: 'web' };

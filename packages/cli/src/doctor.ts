@@ -1,7 +1,7 @@
 /** `holdfast doctor` reports what is missing on this machine or a cluster, and how to fix it. */
 import { EXIT_FAILED } from '@holdfast/base';
 import { platformOf, type Finding } from '@holdfast/client';
-import type { FileLines } from '@holdfast/client/operations';
+import type { FileLines } from './operations/production/file-lines.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

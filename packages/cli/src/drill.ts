@@ -1,7 +1,7 @@
 /** `holdfast drill` injects a fault into a running application under load, and shows whether anything was lost. */
 import { EXIT_FAILED, UserError } from '@holdfast/base';
 import { duration, timeText } from '@holdfast/base/text';
-import { LOSE_SITE_DRILL, runLoseSiteDrill } from '@holdfast/client/sites';
+import { LOSE_SITE_DRILL, runLoseSiteDrill } from '@holdfast/client/backup';
 import {
   availableDrills,
   cleanUpDivergence,

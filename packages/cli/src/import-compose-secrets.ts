@@ -1,9 +1,7 @@
 /** Sets the secrets that `init` has kept out of `holdfast.yaml`. It translates the project again, so no value is stored in between. */
-import { UserError } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 import { secretEntries, type SecretStore } from '@holdfast/client/operations';
-import { composeFile, inspectCompose, inspectFolder, SECRET_SUFFIX } from '@holdfast/init';
-import { neededSecrets } from '@holdfast/spec';
+import { composeSecretsOf } from '@holdfast/init';
 import { loadApp } from '@holdfast/spec/parse';
 
 export interface ImportedSecret {
@@ -19,17 +17,11 @@ export async function importComposeSecrets(
   replace: boolean,
 ): Promise<ImportedSecret[]> {
   const { app, folder } = await loadApp(target.app, target.cwd, target.values);
-  const facts = await inspectFolder(folder);
-  const project = await inspectCompose(folder, facts.files, { shell: target.env });
-  if (project === undefined)
-    throw new UserError(`${folder} has no Compose file; set each key with: holdfast secret set SECRET KEY`);
-  // Host names in files depend on the application's name, which may have been edited.
-  const { secrets } = composeFile({ ...project, compose: { ...project.compose, name: app.name } }, facts);
-  const needed = neededSecrets(app).filter(({ secret }) => secret.endsWith(SECRET_SUFFIX));
+  const { needed, values } = await composeSecretsOf(app, folder, target.env);
   const results: ImportedSecret[] = [];
   for (const { secret, key, state, usedBy } of await secretEntries(store, needed)) {
     if (key === null || usedBy.length === 0) continue;
-    const value = state === 'set' && !replace ? undefined : secrets.get(key);
+    const value = state === 'set' && !replace ? undefined : values.get(key);
     if (value === undefined) results.push({ secret, key, state: state === 'set' ? 'kept' : 'missing' });
     else {
       await store.set(secret, key, Buffer.from(value));

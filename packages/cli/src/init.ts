@@ -5,20 +5,15 @@ import { join, resolve } from 'node:path';
 import { errorCode, OperationError, UserError } from '@holdfast/base';
 import { readIfThere } from '@holdfast/base/files';
 import { listed, shellWord } from '@holdfast/base/text';
-import {
-  composeFile,
-  initFile,
-  inspectCompose,
-  inspectFolder,
-  type ComposeResult,
-  type InspectOptions,
-} from '@holdfast/init';
+import { proposeFile, type InspectOptions, type ProposedFile } from '@holdfast/init';
 import { missingIgnoreLines } from '@holdfast/init/build-context';
-import { APP_FILE_NAME, neededSecrets } from '@holdfast/spec';
+import { APP_FILE_NAME, neededSecrets, type App } from '@holdfast/spec';
 import { parseApp } from '@holdfast/spec/parse';
 import { appJsonSchema } from '@holdfast/spec/schema';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
+
+type Translation = NonNullable<ProposedFile['compose']>;
 
 export interface InitOptions extends CommonOptions {
   readonly compose?: boolean;
@@ -32,18 +27,14 @@ export async function init(
 ): Promise<number> {
   const folder = resolve(context.cwd, app ?? '.');
   const path = join(folder, APP_FILE_NAME);
-  const facts = await inspectFolder(folder);
-  const project =
-    compose === false
-      ? undefined
-      : await inspectCompose(
-          folder,
-          facts.files,
-          await inspectOptions(offline === true || existsSync(path), context),
-        );
+  const options =
+    compose === false ? undefined : await inspectOptions(offline === true || existsSync(path), context);
+  const { text, compose: project } = await proposeFile(folder, options);
   if (context.interrupted.aborted) throw new OperationError('interrupted');
+  await writeNew(path, text);
+  const application = parseApp(text, APP_FILE_NAME);
+  const ignores = await completeIgnoreFiles(folder, application);
   if (project === undefined) {
-    const ignores = await writeFiles(folder, initFile(facts));
     const written = `${path} written. Read it through, then start it on this machine: holdfast up`;
     if (json === true)
       printJson(context, {
@@ -53,17 +44,15 @@ export async function init(
     else print(context, [...describeIgnores(ignores), written].join('\n'));
     return 0;
   }
-  const result = composeFile(project, facts);
-  const { text, notes, builds } = result;
-  const ignores = await writeFiles(folder, text);
-  const next = nextCommands(result, app);
+  const { notes, builds } = project;
+  const next = nextCommands(application, project, app);
   const written = [`${path} written from ${listed(project.names)}.`, ...describeIgnores(ignores)];
   if (json === true)
     printJson(context, {
       written: path,
       compose: { read: project.names, notes, builds, dockerignores: [...ignores.keys()], next },
     });
-  else print(context, [...written, ...report(result, next)].join('\n'));
+  else print(context, [...written, ...report(application, project, next)].join('\n'));
   return 0;
 }
 
@@ -77,10 +66,9 @@ async function inspectOptions(
   return { shell: env, lookUpImage: imageLookup({ env, interrupted }) };
 }
 
-/** Writes holdfast.yaml, and completes the ignore files of its builds. Returns the added lines by file. */
-async function writeFiles(folder: string, text: string): Promise<Map<string, string[]>> {
-  await writeNew(join(folder, APP_FILE_NAME), text);
-  const builds = parseApp(text, APP_FILE_NAME).services.flatMap(({ build }) => build ?? []);
+/** Completes the ignore files of the application's builds. Returns the added lines by file. */
+async function completeIgnoreFiles(folder: string, { services }: App): Promise<Map<string, string[]>> {
+  const builds = services.flatMap(({ build }) => build ?? []);
   const missing = await missingIgnoreLines(folder, builds);
   for (const [file, lines] of missing) {
     const path = join(folder, file);
@@ -113,8 +101,7 @@ async function writeNew(path: string, text: string): Promise<void> {
 }
 
 /** A machine runs no images, so it is the target only if every service has `run`. */
-function nextCommands({ text, secrets }: ComposeResult, folder: string | undefined): string[] {
-  const app = parseApp(text, APP_FILE_NAME);
+function nextCommands(app: App, { secrets }: Translation, folder: string | undefined): string[] {
   const needsCluster = app.services.some(({ run, command }) => run === command);
   const place = folder === undefined ? '' : ` --app ${shellWord(folder)}`;
   const flags = needsCluster ? ` --context .${place}` : place;
@@ -127,8 +114,11 @@ function nextCommands({ text, secrets }: ComposeResult, folder: string | undefin
   ];
 }
 
-function report({ text, notes, builds }: ComposeResult, next: readonly string[]): string[] {
-  const { services, volumes = [] } = parseApp(text, APP_FILE_NAME);
+function report(
+  { services, volumes = [] }: App,
+  { notes, builds }: Translation,
+  next: readonly string[],
+): string[] {
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : ['', title, ...[...new Set(lines)].map((line) => `  ${line}`)];
   const onlyImages = services.filter(({ run, command }) => run === command).map(({ name }) => name);

@@ -2,7 +2,7 @@
 import { messageOf, OperationError, UserError } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
 import { connect, targetFlags, type Target } from '@holdfast/client';
-import { importInitialData } from '@holdfast/client/database';
+import { importInitialData } from './operations/database/initial-data.ts';
 import type { CommandContext } from './command.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 

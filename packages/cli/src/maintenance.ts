@@ -1,6 +1,6 @@
 /** `holdfast maintenance on` and `off`. */
 import { connect, targetFlags } from '@holdfast/client';
-import { switchMaintenance } from '@holdfast/client/operations';
+import { switchMaintenance } from './operations/maintenance.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';

@@ -4,14 +4,8 @@ import { Writable } from 'node:stream';
 import { UserError } from '@holdfast/base';
 import { printable } from '@holdfast/base/text';
 import { platformOf } from '@holdfast/client';
-import {
-  MOST_SECRET_BYTES,
-  removeSecret,
-  requireSecretNames,
-  secretEntries,
-  secretsOfFile,
-  secretValue,
-} from '@holdfast/client/operations';
+import { requireSecretNames, secretEntries } from '@holdfast/client/operations';
+import { MOST_SECRET_BYTES, removeSecret, secretsOfFile, secretValue } from './operations/secrets.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -2,7 +2,7 @@
 import { EXIT_FAILED, sleep, withTargetFlags } from '@holdfast/base';
 import { excerpt } from '@holdfast/base/text';
 import { backupWarnings, connect, targetFlags, type AppClient } from '@holdfast/client';
-import { schemaHint } from '@holdfast/client/operations';
+import { schemaHint } from './operations/schema-hint.ts';
 import { problemsOf, type AppStatus } from '@holdfast/engine/status';
 import { comparisonLines, isDiffering } from '@holdfast/mariadb-ha/status';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';

@@ -4,7 +4,7 @@ import { EXIT_FAILED, messageOf, OperationError } from '@holdfast/base';
 import { withSmallHeap } from '@holdfast/base/processes';
 import { shellWord, unquoted } from '@holdfast/base/text';
 import { describeProblems } from '@holdfast/client';
-import { schemaHint } from '@holdfast/client/operations';
+import { schemaHint } from './operations/schema-hint.ts';
 import type { NamedPhasePlan } from '@holdfast/engine';
 import { componentOfStep, describeStep } from '@holdfast/engine/platform';
 import type { AppStatus, Status } from '@holdfast/engine/status';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { UserError } from '@holdfast/base';
 import { megabytes } from '@holdfast/base/text';
-import { exportVolume, importVolume } from '@holdfast/client/operations';
+import { exportVolume, importVolume } from './operations/volumes/transfer.ts';
 import { keepPrivate } from '@holdfast/machine';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import { isDecided } from '@holdfast/client/operations';
+import { isDecided } from '../src/operations/readiness.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 import { statusOfApp } from '@holdfast/kubernetes/drills';
 import { followRelease } from '../src/display/follow.ts';

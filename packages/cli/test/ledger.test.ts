@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { connectLedger } from '@holdfast/client';
+import { connectLedger } from '../src/operations/connect-ledger.ts';
 import { clusterCheckpoints } from '@holdfast/kubernetes/testing';
 import { LedgerRefusedError, type Ledger } from '@holdfast/ledger/client';
 import { eraseToken } from '@holdfast/ledger/service';

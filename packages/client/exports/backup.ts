@@ -1,4 +1,4 @@
-/** Restores, and what they do to secrets and migrations. */
+/** Restores, the promotion of a replica site, and what a platform implements for them. */
 export {
   noBackup,
   stagingCopy,
@@ -8,7 +8,6 @@ export {
 } from '../src/backup/backup-access.ts';
 export { isKept, requireKeepable } from '../src/backup/copied-keys.ts';
 export type { Rebuild, RebuildRequest } from '../src/backup/rebuild.ts';
-export { recordRestore } from '../src/backup/record-restore.ts';
 export {
   flagsOfCopy,
   planRestore,
@@ -16,7 +15,6 @@ export {
   type FinishedRestore,
   type PlannedRestore,
 } from '../src/backup/restore.ts';
-export { endMigrationHold } from '../src/backup/resume-migrations.ts';
 export {
   generatedNames,
   isKeyAtHand,
@@ -24,3 +22,11 @@ export {
   setMissingSecrets,
   shellCredentials,
 } from '../src/backup/saved-secrets.ts';
+export { LOSE_SITE_DRILL, runLoseSiteDrill } from '../src/site/drill.ts';
+export {
+  OutdatedPromotion,
+  planPromotion,
+  type PlannedPromotion,
+  type Promoted,
+} from '../src/site/promotion.ts';
+export { beginFollowing, compareSite, planFollow, siteReport, type SiteReport } from '../src/site/replica.ts';

@@ -1,14 +1,8 @@
-/** Operations on the database. */
+/** The database's health, activity and switchover, and what a platform implements to reach it. */
 export { acceptData } from '../src/database/accept-data.ts';
+export { changeText, rowsText, shortDuration } from '../src/database/activity-text.ts';
 export {
-  changeText,
-  lockWaitsOf,
-  preparedAdvice,
-  rowsText,
-  shortDuration,
-  type LockWait,
-} from '../src/database/activity-text.ts';
-export {
+  ageOf,
   managedDatabase,
   queriesOf,
   requireStatistics,
@@ -19,17 +13,11 @@ export {
 } from '../src/database/activity.ts';
 export { awaitsInitialData } from '../src/database/awaits-initial-data.ts';
 export { directAccess } from '../src/database/direct-access.ts';
-export { dumpDatabase, dumpToFile, partialPath } from '../src/database/dump.ts';
 export { databaseHealth, failoverOf, readLease, type DatabaseHealth } from '../src/database/health.ts';
-export { importDatabase, type ImportRequest, type ImportResult } from '../src/database/import.ts';
-export { importInitialData } from '../src/database/initial-data.ts';
 export { userOfLogin } from '../src/database/login.ts';
 export { replicationState, withAlignedPositions, withMembers } from '../src/database/members.ts';
 export { untilApplied, type PasswordRotation } from '../src/database/password-rotation.ts';
-export { databaseClients, restartAndWait } from '../src/database/restart-after-import.ts';
-export { rotateLogin, rotatePasswords } from '../src/database/rotate-passwords.ts';
-export { runShell, runStatement } from '../src/database/shell.ts';
-export type { SqlAccess } from '../src/database/sql-access.ts';
+export type { ProgramStreams, SqlAccess } from '../src/database/sql-access.ts';
 export { planSwitchover, switchPrimary } from '../src/database/switchover.ts';
-export { openTunnel, type TunnelRequest } from '../src/database/tunnel.ts';
 export { verifyServers, type VerifyResult } from '../src/database/verify.ts';
+export { partialPath } from '../src/partial-path.ts';

@@ -1,6 +1,5 @@
-/** The other operations that the command line and the dashboard offer. */
+/** Changes that the command line and the dashboard both offer, and the user's secrets. */
 export { canariesOf, type ServiceRollout } from '../src/canaries.ts';
-export { switchMaintenance } from '../src/maintenance.ts';
 export {
   canaryOperation,
   killOperation,
@@ -9,25 +8,5 @@ export {
   switchoverOperation,
   type Operation,
 } from '../src/operations.ts';
-export type { FileLines } from '../src/production/file-lines.ts';
-export { productionReport } from '../src/production/production-findings.ts';
-export {
-  HAS_OLD_USERS,
-  isDecided,
-  readinessOfParts,
-  readinessOfRelease,
-  untilOldUsersLeave,
-  type PartReadiness,
-} from '../src/readiness.ts';
-export { schemaHint } from '../src/schema-hint.ts';
-export {
-  MOST_SECRET_BYTES,
-  removeSecret,
-  requireSecretNames,
-  secretEntries,
-  secretsOfFile,
-  secretValue,
-} from '../src/secrets/secrets.ts';
-export { usersCutOff } from '../src/users-cut-off.ts';
-export { exportVolume, importVolume } from '../src/volumes/transfer.ts';
+export { requireSecretNames, secretEntries } from '../src/secrets/secrets.ts';
 export type { SecretStore } from '../src/secrets/secret-store.ts';

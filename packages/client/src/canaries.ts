@@ -43,8 +43,10 @@ export async function steerCanaries(
     action === 'abort'
       ? states.includes(state)
       : chosen.some((one) => one.stage === stage && one.state === state);
-  const hasActed = async (): Promise<boolean> =>
-    !(canaries = await canariesOf(control, service)).some(isPending);
+  const hasActed = async (): Promise<boolean> => {
+    canaries = await canariesOf(control, service);
+    return !canaries.some(isPending);
+  };
   const isDone = await pollUntil(hasActed, { interval: control.pace, timeout: REQUEST_TIMEOUT, signal });
   if ((await control.status())?.release !== release)
     throw new OperationError('another release has replaced this one');

@@ -1,5 +1,5 @@
 /** The only place that asks which platform a target is on. */
-import type { AppClient, LedgerAccess, PlatformAccess, Target } from './app-client.ts';
+import type { AppClient, PlatformAccess, Target } from './app-client.ts';
 
 /** Runs the branch for the target's platform. Code that must go below `AppClient`, such as fault injection, uses it. */
 export function onPlatform<Result>(
@@ -23,20 +23,4 @@ export function platformOf(target: Target): PlatformAccess {
  */
 export function connect(target: Target): Promise<AppClient> {
   return platformOf(target).connect(target);
-}
-
-/** Reaches the application's ledger. On a machine LEDGER_URL takes precedence, as it is set for services and `run`. */
-export async function connectLedger(target: Target): Promise<LedgerAccess> {
-  const own = async (): Promise<LedgerAccess> => (await connect(target)).ledger();
-  const url = onPlatform(target, {
-    machine: () => (target.app === undefined ? (target.env['LEDGER_URL'] ?? '') : ''),
-    cluster: () => '',
-  });
-  if (url === '') return own();
-  const { Ledger } = await import('@holdfast/ledger/client');
-  return {
-    connect: () => Promise.resolve(new Ledger({ url })),
-    checkpoints: () => Promise.resolve(undefined),
-    seed: async () => (await own()).seed(),
-  };
 }

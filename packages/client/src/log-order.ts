@@ -14,7 +14,10 @@ export function inTimeOrder(sources: readonly (readonly TimedLine[])[]): LogLine
   return sources
     .flatMap((lines) => {
       let latest = -Infinity;
-      return lines.map((line) => ({ ...line, at: (latest = Math.max(latest, line.at)) }));
+      return lines.map((line) => {
+        latest = Math.max(latest, line.at);
+        return { ...line, at: latest };
+      });
     })
     .toSorted((a, b) => a.at - b.at)
     .map(({ id, text }) => ({ id, text }));
@@ -36,5 +39,8 @@ export function timedByText(lines: readonly LogLine[], modified: number): TimedL
     return Number.isNaN(at) ? undefined : Math.min(at, modified);
   });
   let last = times.find((at) => at !== undefined) ?? modified;
-  return lines.map((line, index) => ({ ...line, at: (last = times[index] ?? last) }));
+  return lines.map((line, index) => {
+    last = times[index] ?? last;
+    return { ...line, at: last };
+  });
 }

@@ -1,4 +1,4 @@
-/** Observes, plans and computes the status. */
+/** The reconcile loop: observes, plans and computes the status. */
 export { conditionsOf, published } from '../src/controller/conditions.ts';
 export { announcedContract, downgradeBlocker } from '../src/controller/contract.ts';
 export type { Desired } from '../src/controller/desired.ts';

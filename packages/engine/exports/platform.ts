@@ -13,7 +13,6 @@ export {
   MAY_HANG_AFTER_MS,
   type BackendObservation,
   type BackupObservation,
-  type ContractObservation,
   type DatabaseMember,
   type DatabaseObservation,
   type DatabasePreflight,
@@ -21,7 +20,6 @@ export {
   type HandoffActivity,
   type InstanceObservation,
   type InstanceState,
-  type LedgerObservation,
   type MigrationsObservation,
   type ObjectObservation,
   type Observation,
@@ -32,8 +30,6 @@ export {
   type RoutedServer,
   type RouterObservation,
   type ScalingObservation,
-  type ServiceProxyObservation,
-  type SessionObservation,
 } from '../src/platform/observation.ts';
 export {
   ResolvedAppOutdated,

@@ -68,16 +68,11 @@ export {
   type UnresponsiveProcess,
 } from '../src/platform/status.ts';
 export {
-  clusterMismatch,
   compareVersions,
-  controllerMismatch,
-  describeVersions,
   isTooOld,
   OLDEST_RUNNING,
   UNREPORTED,
-  UPGRADE_STEP,
-  type ClusterVersions,
-  type ControllerMismatch,
+  type VersionMismatch,
 } from '../src/platform/version-mismatch.ts';
 export { DRILL_FAILURES, DRILL_PHASE_MS } from '../src/scaling/canary/drill-canary.ts';
 export { describeStep, stepLength } from '../src/scaling/canary/verdict.ts';

@@ -11,14 +11,10 @@ export { mergeTraffic } from '../src/platform/history/merge-traffic.ts';
 export { recordTraffic } from '../src/platform/history/record-traffic.ts';
 export { sessionLosses, type ReportedService } from '../src/platform/history/session-losses.ts';
 export {
-  crashes,
-  failedMigrations,
   handoffSessions,
   IN_A_SWITCHOVER,
-  primaryChanges,
   primaryOf,
-  scalings,
-  serversDown,
+  statusChanges,
   type Change,
   type LastPrimary,
 } from '../src/platform/history/status-changes.ts';
@@ -33,5 +29,4 @@ export {
   scalesByStickySessions,
   scalesByTraffic,
   type InstanceLoad,
-  type LoadSample,
 } from '../src/scaling/load.ts';

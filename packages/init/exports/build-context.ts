@@ -1,4 +1,4 @@
-/** Lists what a build would put into an image, and finds what must not be there. */
+/** Lists what a build would put into an image, finds what must not be there, and reads an image's configuration. */
 export {
   contextEntries,
   contextFolders,

@@ -1,4 +1,5 @@
 /** Generates HAProxy's configuration from a router's spec. Pure. */
+export { isRouterCookie } from '../src/router/config/assigned-cookie.ts';
 export { PREVIEW_HEADER } from '../src/router/config/canary-lines.ts';
 export { haproxyArguments } from '../src/router/config/haproxy-config.ts';
 export { OUTCOMES } from '../src/router/config/latency-lines.ts';

@@ -9,7 +9,14 @@ export {
   type ExplainRequest,
   type Explanation,
 } from '../src/explain.ts';
-export { movedSlots, NOBODY, ownerOfSlot, slotCounts, type OwnerTable } from '../src/owner-table.ts';
+export {
+  decodeTable,
+  movedSlots,
+  NOBODY,
+  ownerOfSlot,
+  slotCounts,
+  type OwnerTable,
+} from '../src/owner-table.ts';
 export {
   latestLoss,
   parseHistory,

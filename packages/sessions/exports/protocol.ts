@@ -1,15 +1,7 @@
 /** Routing keys, slots and the owner table, on which routers and instances must agree. */
-export { isRouterCookie, plain, reserveLines } from '../src/protocol/assigned-cookie.ts';
 export { findRequest, isFound } from '../src/protocol/find-session.ts';
 export type { HandoffTable, Member } from '../src/protocol/handoff-table.ts';
 export type { SessionOptions, UserKey } from '../src/protocol/options.ts';
-export {
-  DECODE_LENIENTLY,
-  DECODE_REPEATEDLY,
-  DECODING_SCRIPT,
-  DECODING_SCRIPT_FILE,
-  DECODING_SCRIPT_LINE,
-} from '../src/protocol/percent-decoding.ts';
 export { PREVIEW_MARK } from '../src/protocol/preview.ts';
 export { parseKeySource } from '../src/protocol/request-key.ts';
 export { sendMessage, type ProtocolResponse } from '../src/protocol/send-message.ts';
@@ -22,5 +14,5 @@ export {
   encodeHandoffTable,
   type EncodedHandoffTable,
 } from '../src/protocol/table-form.ts';
-export { keyLines, keyNeeded, keysSetBy } from '../src/protocol/user-key.ts';
+export { keyPattern, namePattern, UNQUOTE } from '../src/protocol/user-key.ts';
 export { xxh32 } from '../src/protocol/xxh32.ts';

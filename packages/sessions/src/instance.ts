@@ -144,7 +144,7 @@ export class SessionInstance {
 
   /** Rechecks all waiters. It must be called after anything that could unblock one. */
   look(): void {
-    this.tickets.take(this.keeper.takeNews());
+    this.tickets.take(this.keeper.takeResolvedTickets());
     this.waiting.look();
     this.due();
   }

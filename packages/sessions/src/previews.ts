@@ -34,7 +34,8 @@ export class Previews<Store> {
     if (typeof user !== 'object' || !this.#options.isElsewhere(user.slot)) return undefined;
     this.#running.add(user);
     response.once('close', () => this.#running.delete(user));
-    return (this.#store ??= this.#options.createStore());
+    this.#store ??= this.#options.createStore();
+    return this.#store;
   }
 
   /**

@@ -25,7 +25,7 @@ const LEAVING_MS = 100;
 const LAST_MS = 10 * 60_000;
 /** After this long without a user request, the routers are assumed to have stopped sending any. */
 const QUIET_MS = 500;
-/** After this long without one, the controller may poll less often. */
+/** After this long without a user request, the controller may poll less often. */
 const IDLE_MS = 60_000;
 
 /** The session of one user. */
@@ -208,7 +208,7 @@ export class Sessions<Value> {
     };
     const wasNamed = isNamed();
     await waitWhile(isNamed);
-    // Routers get a table after the instances do, so a silence from before the last table proves nothing.
+    // Routers get a table after the instances do, so only the time without requests since the last table counts.
     const releasedAt = wasNamed ? now() : -Infinity;
     const isQuiet = (): boolean => now() - Math.max(this.#guard.lastAt, releasedAt) >= QUIET_MS;
     await waitWhile(() => isNamed() || this.#guard.running > 0 || !isQuiet());

@@ -14,7 +14,8 @@ interface Waiting {
   readonly until: number;
   /** Returns true when the operation is finished. */
   readonly attempt: () => boolean;
-  readonly turn: (why: WaitFailure) => void;
+  /** Ends the wait without success. */
+  readonly fail: (why: WaitFailure) => void;
 }
 
 export class WaitingRoom {
@@ -49,7 +50,7 @@ export class WaitingRoom {
           return true;
         }
       };
-      this.#waiting.push({ slot, until: this.#now() + WAIT_MS, attempt: again, turn: resolve });
+      this.#waiting.push({ slot, until: this.#now() + WAIT_MS, attempt: again, fail: resolve });
     });
   }
 
@@ -67,8 +68,8 @@ export class WaitingRoom {
     this.#waiting.unshift(...staying);
   }
 
-  #leave({ slot, turn }: Waiting): void {
-    turn('late');
+  #leave({ slot, fail }: Waiting): void {
+    fail('late');
     const inSlot = (this.#perSlot.get(slot) ?? 1) - 1;
     if (inSlot === 0) this.#perSlot.delete(slot);
     else this.#perSlot.set(slot, inSlot);

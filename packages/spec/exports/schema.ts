@@ -1,5 +1,5 @@
-/** The schema of holdfast.yaml, from which the CRD, the chart and the reference are generated. */
-export { appJsonSchema, keysIn } from '../src/schema/json-schema.ts';
+/** The schema of holdfast.yaml for the CRD and the reference, and its building blocks for other file formats. */
+export { appJsonSchema } from '../src/schema/json-schema.ts';
 export {
   duration,
   group,
@@ -14,3 +14,5 @@ export {
 export { build, COMPONENT_NAMES, RESERVED_VARIABLES } from '../src/schema/service-schema.ts';
 export { smoke } from '../src/schema/smoke-schema.ts';
 export { secretKey, secretName } from '../src/schema/value-source.ts';
+export { parseWithSchema } from '../src/parse-with-schema.ts';
+export type { ValidationFinding } from '../src/validation/finding.ts';

@@ -1,12 +1,14 @@
 /** Reads `holdfast.yaml`. */
 import { readFile } from 'node:fs/promises';
 import { relative, resolve } from 'node:path';
-import { UserError } from '@holdfast/base';
+import { UserError, valueAt } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
 import { codeOf, locateApp, type AppLocation } from './locate.ts';
 import type { App } from './model.ts';
+import type { ValidationFinding } from './validation/finding.ts';
+import { readYaml } from './yaml-text.ts';
 import type { NamedText } from './parse-file.ts';
-import { parseMergedApp } from './parse.ts';
+import { parseMergedApp, type ParsedApp } from './parse.ts';
 
 /** A larger file is not hand-written, and would not fit into a Kubernetes object either. */
 const MOST_BYTES = 1_000_000;
@@ -14,15 +16,27 @@ const MOST_BYTES = 1_000_000;
 /**
  * Locates and parses an application.
  * @param values files to merge over it, relative to `cwd`
+ * @param check finds what the caller's platform cannot run in an otherwise valid application
  * @throws UserError if a file cannot be read, or FileError if the result is invalid
  */
 export async function loadApp(
   path: string | undefined,
   cwd: string,
   values: readonly string[] = [],
-): Promise<AppLocation & { app: App }> {
+  check?: (app: App) => ValidationFinding[],
+): Promise<AppLocation & ParsedApp> {
   const { file, folder } = await locateApp(path, cwd);
-  return { app: parseMergedApp(await readTexts([file, ...values], cwd)).app, file, folder };
+  return { ...parseMergedApp(await readTexts([file, ...values], cwd), check), file, folder };
+}
+
+/** Reads only the `name` key, so that a file with other errors still identifies its application. */
+export async function readAppName(file: string, cwd: string, values: readonly string[]): Promise<string> {
+  const texts = await readTexts([file, ...values], cwd);
+  const name = texts
+    .map(({ text }) => valueAt(readYaml(text).data, 'name' satisfies keyof ParsedApp['spec']))
+    .findLast((found) => found !== undefined);
+  // Without a name the file is invalid, and parsing it says why.
+  return typeof name === 'string' ? name : parseMergedApp(texts).app.name;
 }
 
 /** @throws UserError if one of the files cannot be read */

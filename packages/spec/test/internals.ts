@@ -5,3 +5,4 @@ export { placementShape } from '../src/schema/placement-schema.ts';
 export { MAX_MAP_ENTRIES } from '../src/schema/schema-terms.ts';
 export { service } from '../src/schema/service-schema.ts';
 export { nameRefusal, refusedSettings } from '../src/validation/refused-settings.ts';
+export { parseMergedApp } from '../src/parse.ts';

@@ -8,10 +8,10 @@ import {
   flagsOfCopy,
   planRestore,
   planSecrets,
-  recordRestore,
   type FinishedRestore,
   type PlannedRestore,
 } from '@holdfast/client/backup';
+import { recordRestore } from '../operations/record-restore.ts';
 import { createInterface } from 'node:readline/promises';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';

@@ -3,7 +3,7 @@
  * canary ran more slowly. It says nothing if the user may not ask, or the database does not respond.
  */
 import { platformOf, targetFlags, type Target } from '@holdfast/client';
-import type { LockWait } from '@holdfast/client/database';
+import type { LockWait } from '../operations/database/lock-waits.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 
 /** The database is asked this often, and first when the work has lasted this long, in ms. */

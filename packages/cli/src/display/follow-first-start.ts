@@ -1,7 +1,7 @@
 /** Follows a deployment, and imports `database.initialData` when a new database waits for it. */
 import type { Target } from '@holdfast/client';
 import { awaitsInitialData } from '@holdfast/client/database';
-import { isDecided } from '@holdfast/client/operations';
+import { isDecided } from '../operations/readiness.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 import type { CommandContext } from '../command.ts';
 

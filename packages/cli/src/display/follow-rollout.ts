@@ -1,7 +1,7 @@
 /** Follows the rollout of an App until it is ready or has clearly failed. */
 import { EXIT_FAILED } from '@holdfast/base';
 import { describeProblems, targetFlags } from '@holdfast/client';
-import { isDecided } from '@holdfast/client/operations';
+import { isDecided } from '../operations/readiness.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 import type { Rollout } from '@holdfast/kubernetes/deploy';
 import { settleBackup } from '../backup/settle-backup.ts';

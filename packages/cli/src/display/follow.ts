@@ -1,7 +1,7 @@
 /** Polls the status and shows progress. */
 import { OperationError, sleep } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
-import { untilOldUsersLeave } from '@holdfast/client/operations';
+import { untilOldUsersLeave } from '../operations/readiness.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';

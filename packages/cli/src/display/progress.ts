@@ -4,7 +4,7 @@
  */
 import { withTargetFlags } from '@holdfast/base';
 import { duration } from '@holdfast/base/text';
-import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '@holdfast/client/operations';
+import { HAS_OLD_USERS, readinessOfRelease, type PartReadiness } from '../operations/readiness.ts';
 import { describeStep, folded, type AppStatus } from '@holdfast/engine/status';
 import { LiveDisplay } from './live-display.ts';
 import { painter, type Paint } from './render-status.ts';

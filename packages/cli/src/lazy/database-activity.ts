@@ -1,2 +1,3 @@
-export { lockWaitsOf, queriesOf, topOf } from '@holdfast/client/database';
+export { queriesOf, topOf } from '@holdfast/client/database';
+export { lockWaitsOf } from '../operations/database/lock-waits.ts';
 export { changedQueries } from '@holdfast/mariadb/activity';

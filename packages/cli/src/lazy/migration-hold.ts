@@ -1,1 +1,1 @@
-export { endMigrationHold } from '@holdfast/client/backup';
+export { endMigrationHold } from '../operations/resume-migrations.ts';

@@ -1,1 +1,1 @@
-export { productionReport } from '@holdfast/client/operations';
+export { productionReport } from '../operations/production/production-findings.ts';

@@ -1,1 +1,1 @@
-export { openTunnel } from '@holdfast/client/database';
+export { openTunnel } from '../operations/database/tunnel.ts';

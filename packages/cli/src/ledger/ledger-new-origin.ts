@@ -3,7 +3,8 @@
  * gives up.
  */
 import { OperationError, UserError } from '@holdfast/base';
-import { connectLedger, type LedgerAccess } from '@holdfast/client';
+import type { LedgerAccess } from '@holdfast/client';
+import { connectLedger } from '../operations/connect-ledger.ts';
 import {
   lostReceipts,
   parseCheckpoint,

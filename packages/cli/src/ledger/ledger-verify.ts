@@ -4,7 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
 import { counted } from '@holdfast/base/text';
-import { connectLedger, type LedgerAccess } from '@holdfast/client';
+import type { LedgerAccess } from '@holdfast/client';
+import { connectLedger } from '../operations/connect-ledger.ts';
 import {
   isOriginOf,
   LogCheck,

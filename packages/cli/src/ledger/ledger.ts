@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { OperationError, UserError } from '@holdfast/base';
 import { printable } from '@holdfast/base/text';
-import { connectLedger } from '@holdfast/client';
+import { connectLedger } from '../operations/connect-ledger.ts';
 import { parseCheckpoint } from '@holdfast/ledger/checkpoints';
 import {
   LedgerConflictError,

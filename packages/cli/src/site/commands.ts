@@ -21,7 +21,7 @@ import {
   type PlannedPromotion,
   type Promoted,
   type SiteReport,
-} from '@holdfast/client/sites';
+} from '@holdfast/client/backup';
 import { type CommandContext, type CommonOptions, targetOf } from '../command.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { requireConsent, heldNote, type RestoreOptions, start } from '../backup/restore.ts';

@@ -31,7 +31,10 @@ export async function continueLedger(access: LedgerAccess, signal: AbortSignal):
     return diverged.length === 0;
   };
   const isDone = (): Promise<boolean | undefined> =>
-    attempt().catch((error: unknown) => void (failure = error));
+    attempt().catch((error: unknown) => {
+      failure = error;
+      return undefined;
+    });
   if (await pollUntil(isDone, { ...RECONNECT, signal })) return [...ended.values()];
   throw new OperationError('it has not continued', { cause: failure });
 }

@@ -53,7 +53,7 @@ export interface PlannedSecrets {
 }
 
 /** An installation that has written to its archive within this many ms may still be running. */
-const RECENTLY = 120_000;
+const RECENT_WRITE_MS = 120_000;
 
 const NEW_SECRETS =
   "No key opens the backup's secrets, so new ones are generated, and the ledger gets a new signing key. To keep them, add --key FILE.";
@@ -118,7 +118,7 @@ export async function planSecrets(
 ): Promise<PlannedSecrets> {
   const rebuild = await platformOf(target).rebuild(target, { ...request, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
-  // The target may be a moment ago, which an idle archive has not reached. The plan reports it if it still has not.
+  // An idle archive may end before a very recent target, so it is flushed. If that fails, the plan reports the gap.
   await rebuild.run('flush', {}).catch(() => undefined);
   const { plan, state } = await readArchive(rebuild, { target, to, request }, progress);
   if (state === null)
@@ -128,14 +128,14 @@ export async function planSecrets(
   return { time: plan.time, effect: rebuild.effect, apply: (show) => rebuild.restoreSecrets(state, show) };
 }
 
-interface Found {
-  /** It has every key that is known by now. */
+interface ArchiveContent {
+  /** The archive, with the keys that the user gave and those found in its newest secrets. */
   readonly source: ArchiveSource;
   readonly plan: RestorePlan;
   readonly state: ApplicationState | null;
 }
 
-/** The newest secrets are read first, because they have the keys of earlier installations, which the plan may need. */
+/** Plans the restore and reads its secrets. The newest secrets come first: they hold earlier keys, which the plan may need. */
 export async function readArchive(
   rebuild: Rebuild,
   {
@@ -144,7 +144,7 @@ export async function readArchive(
     request,
   }: { readonly target: Target; readonly to: RestoreTarget; readonly request: RebuildRequest },
   progress: ShowProgress,
-): Promise<Found> {
+): Promise<ArchiveContent> {
   const { app, source: given } = rebuild;
   const { identities: named, into } = request;
   progress('reading the secrets in the backup');
@@ -167,7 +167,7 @@ export async function readArchive(
   return { source, plan, state };
 }
 
-/** Going back in time keeps the present secrets, whether or not the application is running. */
+/** A plain restore to an earlier time keeps the current secrets, whether or not the application is running. */
 function keepsSecrets({ from, into, identities, secrets }: RebuildRequest): boolean {
   return (from ?? into) === undefined && identities.length === 0 && secrets !== true;
 }
@@ -178,7 +178,10 @@ export function flagsOfCopy(target: Pick<Target, 'context' | 'values'>, into: st
     : targetFlags({ ...target, namespace: into });
 }
 
-export async function needsHold(access: BackupAccess, { source, plan, state }: Found): Promise<boolean> {
+export async function needsHold(
+  access: BackupAccess,
+  { source, plan, state }: ArchiveContent,
+): Promise<boolean> {
   const { migrations } = access.app;
   if (migrations === undefined) return false;
   const facts = await access.run('migrations', { source }).catch(() => undefined);
@@ -197,7 +200,7 @@ async function planVolumes(
   return { ...(await access.run('planVolumes', request, progress)), time, isUndoable };
 }
 
-/** A forgotten --context must not take production's archive over. */
+/** Refuses another installation's archive. Otherwise a forgotten --context would take over production's. */
 function requireOwn({ writer }: RestorePlan): void {
   if (writer === 'another')
     throw new UserError(
@@ -206,7 +209,7 @@ function requireOwn({ writer }: RestorePlan): void {
 }
 
 function takeOverNote({ writer, archivedUntil }: RestorePlan, { backup }: App): string | undefined {
-  return writer === 'another' && Date.now() - archivedUntil < RECENTLY
+  return writer === 'another' && Date.now() - archivedUntil < RECENT_WRITE_MS
     ? `Another installation wrote to this archive at ${timeText(archivedUntil)}. If it is still running, ${backup?.site === undefined ? 'its backups stop' : 'it stops serving. To follow it instead, use holdfast site follow'}.`
     : undefined;
 }

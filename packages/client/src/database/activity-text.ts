@@ -1,7 +1,6 @@
-/** Words what the database does, for the command line and the dashboard. Pure. */
-import { counted, duration, printable } from '@holdfast/base/text';
+/** Describes the performance of a statement, for the command line and the dashboard. Pure. */
+import { duration } from '@holdfast/base/text';
 import { planChange, type Performance, type RankedQuery } from '@holdfast/mariadb/activity';
-import { ageOf, type Top, type TopConnection } from './activity.ts';
 
 /** Returns `0.25 ms`, `38 ms` or `4.2 s`. */
 export function shortDuration(ms: number): string {
@@ -28,50 +27,4 @@ export function changeText({ change }: RankedQuery): string | undefined {
     ...(hasRows ? [`rows examined ${rowsText(before)}, now ${rowsText(after)}`] : []),
     ...[planChange(change) ?? []].flat(),
   ].join('; ');
-}
-
-export interface LockWait {
-  /** Equal for as long as the same connection is in the way. */
-  readonly key: string;
-  readonly text: string;
-}
-
-const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'The backup' };
-
-/** Names the connections that hold up a migration or a backup. @param flags point its advice at a cluster */
-export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
-  return connections.flatMap(({ owner, waitsFor }) => {
-    const waiter = WAITERS[owner];
-    if (waiter === undefined) return [];
-    const holders = connections.filter(({ id }) => waitsFor?.holders.includes(id));
-    // The others finish by themselves, and a busy table always has some.
-    const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
-    if (holder === undefined) return [];
-    const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
-    const kill = holder.isInternal ? '' : ` To end it: holdfast database kill ${holder.id}${flags}`;
-    const advice = holder.detached === undefined ? kill : ` See: holdfast database top${flags}`;
-    return {
-      key: `${owner} ${holder.id}`,
-      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}.${advice}`,
-    };
-  });
-}
-
-function holderText(holder: TopConnection, lock: string): string {
-  const { id, owner, instance = owner, state, statement } = holder;
-  if (holder.detached !== undefined) return `a ${state}, which has ${lock}`;
-  return `connection ${id} of ${instance}, which has ${lock} (${statement === '' ? state : 'running'} for ${duration(ageOf(holder))})`;
-}
-
-/** Says how to end the prepared XA transactions that have no connection. Only the application knows which outcome is right. */
-export function preparedAdvice({ connections }: Top, flags: string): string[] {
-  const xids = new Set(connections.flatMap(({ detached }) => detached?.xids ?? []));
-  if (xids.size === 0) return [];
-  return [
-    '\nA prepared XA transaction keeps its locks until it is ended, also after a restart. Ask its coordinator whether it has to commit.',
-    ...[...xids].flatMap((xid) => [
-      `To end ${printable(JSON.stringify(Buffer.from(xid.split("'")[1] ?? '', 'hex').toString()))}, run one of:`,
-      ...['COMMIT', 'ROLLBACK'].map((end) => `  holdfast database shell${flags} -e "XA ${end} ${xid}"`),
-    ]),
-  ];
 }

@@ -1,6 +1,6 @@
 /**
  * Finds what would keep a replica from serving once it is promoted. A planned promotion stops the primary site first, so this has to
- * be known before. `site promote`, `site status` and the drill all ask here.
+ * be known before. `site promote`, `site status` and the drill all use these checks.
  */
 import { tmpdir } from 'node:os';
 import { hasSecret } from '@holdfast/backup';
@@ -59,9 +59,10 @@ export async function promotionBlockers(replica: Replica): Promise<string[]> {
 
 async function releaseBlockers({ client, target }: Replica): Promise<string[]> {
   let status: AppStatus | undefined;
-  const isSettled = async (): Promise<boolean> =>
-    (status = await client.status()) !== undefined &&
-    (status.state === 'failing' || canStartServices(status));
+  const isSettled = async (): Promise<boolean> => {
+    status = await client.status();
+    return status !== undefined && (status.state === 'failing' || canStartServices(status));
+  };
   await pollUntil(isSettled, { interval: client.pace, timeout: FAILOVER_TIME, signal: target.interrupted });
   if (status === undefined) return ['its controller has not reported yet. See: holdfast status'];
   return canStartServices(status) ? [] : [status.problem ?? describeProblems(status)];

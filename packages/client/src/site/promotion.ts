@@ -35,7 +35,7 @@ export interface PromotionOptions {
 
 export interface PlannedPromotion {
   readonly status: BackupStatus;
-  /** An earlier command has stored it, so there is nothing to agree to. */
+  /** An earlier command has already stored the request, so the user is not asked again. */
   readonly isUnderWay: boolean;
   readonly plan: RestorePlan | undefined;
   /** What else the user has to agree to, one sentence each. */
@@ -65,9 +65,9 @@ interface Site {
   readonly progress: ShowProgress;
 }
 
-/** A backup pod may have to wait for a node, in ms. */
+/** How long to wait for a restart, in ms. It is long because a backup pod may have to wait for a node. */
 const RESTART = { interval: 1_000, timeout: 600_000 } as const;
-const GOES_ON =
+const CONTINUES_ADVICE =
   'A promotion that was stored goes on without this command. To follow it: holdfast site promote';
 
 /** Returns undefined if this is the primary site already. */
@@ -82,18 +82,21 @@ export async function planPromotion(
   const open = isOpen(promotion) ? promotion : undefined;
   if (open !== undefined && options.to === undefined && (open.isForced || !options.isForced))
     return { status, isUnderWay: true, plan: open.plan, caveats: [], apply: () => follow(site, open) };
-  if (status.site?.role === 'primary') return untilNoticed(site).then(() => undefined);
+  if (status.site?.role === 'primary') return untilControllerIsPrimary(site).then(() => undefined);
   requireFollowing(status);
   return { status, isUnderWay: false, ...(await planOrder(site, options, open ?? { id: randomUUID() })) };
 }
 
-/** It may have newer secrets than the archive, so it is refused before it adopts any. */
+/** A diverged site may have newer secrets than the archive, so it is refused before they are overwritten. */
 function requireFollowing({ site, problem }: BackupStatus): void {
   if (site?.state === 'diverged')
     throw new UserError(`${problem}. If no other site is left: holdfast backup now --take-over`);
 }
 
-/** An order that replaces an open request keeps its id, which the primary site may be about to grant, and its point. */
+/**
+ * An order that replaces an open request reuses its id, because the primary site may be about to accept that id. Unless
+ * the user names another time, it also keeps the request's restore plan.
+ */
 async function planOrder(
   site: Site,
   { identities, isForced, to }: PromotionOptions,
@@ -177,7 +180,7 @@ async function adoptSecrets(
   if (state !== undefined) await rebuild.adoptSecrets(state, progress);
 }
 
-/** What this site remembers of its migrations is about other data. */
+/** Runs the promotion, and resets the migrations' state, which was recorded for the data that this site had before. */
 async function withMigrationsReset(
   site: Site,
   order: PromotionOrder,
@@ -200,12 +203,12 @@ async function withMigrationsReset(
 /** Stores the order unless that has been done, and waits until this is the primary site. */
 async function follow(site: Site, order: PromotionOrder): Promise<Promoted> {
   for (;;) {
-    const request = await askAbout(site, order);
+    const request = await submitOrder(site, order);
     const { ended, result, warnings, hasLedger, isInexact } = request;
     for (const warning of warnings) site.target.notify(`warning: ${warning}`);
     requireNoFailure(request);
     if (ended === undefined || result === undefined) continue;
-    await untilNoticed(site);
+    await untilControllerIsPrimary(site);
     return { ...result, newLedgerOrigins: hasLedger && !result.lossless, inexact: isInexact === true };
   }
 }
@@ -217,25 +220,29 @@ function requireNoFailure({ ended, problem }: StoredPromotion): void {
     throw ended.isOutdated === true ? new OutdatedPromotion(ended.reason) : new OperationError(ended.reason);
 }
 
-/** The backup process may be restarted meanwhile. */
-async function askAbout({ access, target, progress }: Site, order: PromotionOrder): Promise<StoredPromotion> {
+/** Sends the order to the backup process and returns its state. It retries, because that process may be restarting. */
+async function submitOrder(
+  { access, target, progress }: Site,
+  order: PromotionOrder,
+): Promise<StoredPromotion> {
   let failure = '';
   const ask = (): Promise<StoredPromotion | undefined> =>
     access.run('site', { kind: 'promote', order }, progress).then(
       ({ promotion }) => promotion,
       (error: unknown) => {
         if (error instanceof UserError) throw error;
-        progress(`waiting for the backup process: ${(failure = messageOf(error))}`);
+        failure = messageOf(error);
+        progress(`waiting for the backup process: ${failure}`);
         return undefined;
       },
     );
   const promotion = await pollUntil(ask, { ...RESTART, signal: target.interrupted });
   if (promotion !== undefined) return promotion;
-  throw new OperationError(`${failure}. ${GOES_ON}`);
+  throw new OperationError(`${failure}. ${CONTINUES_ADVICE}`);
 }
 
-/** Until the controller has noticed, its status is that of a replica, which is ready too. */
-async function untilNoticed({ client, target, progress }: Site): Promise<void> {
+/** Readiness alone proves nothing here, because a controller that still acts as a replica also reports ready. */
+async function untilControllerIsPrimary({ client, target, progress }: Site): Promise<void> {
   progress('starting the application');
   const hasNoticed = async (): Promise<boolean> => (await client.status())?.backup?.site?.role === 'primary';
   if (!(await pollUntil(hasNoticed, { ...RESTART, interval: client.pace, signal: target.interrupted })))

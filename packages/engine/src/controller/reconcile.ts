@@ -54,7 +54,7 @@ export interface ReconcileInput<P extends ResolvedApp> {
   readonly upkeep?: Upkeep;
   /** Called for a denied upkeep step. */
   readonly warn?: (text: string) => void;
-  /** These are kept between reconciliations. */
+  /** The state that is kept between reconciliations. */
   readonly scaling: LoadScaling;
   readonly canaries?: CanaryWatch | undefined;
   /** Checked before each step. It is false once this controller no longer leads. */
@@ -82,7 +82,7 @@ export interface ReconcileResult extends HealthFacts {
   readonly unready?: string;
   /** What the API server has denied. All other steps were carried out. */
   readonly denied?: string;
-  /** Whom the desired version has told about problems. */
+  /** The notification settings of the desired version. */
   readonly notify?: App['notify'];
   /** An instance is draining, and no watch reports its remaining users. */
   readonly leaving: boolean;
@@ -209,7 +209,7 @@ async function noteContract(
  */
 function stuckServices({ active, latest }: Desired, observed: Observation): string | undefined {
   const { rollouts = {}, instances, now } = observed;
-  // A corrected version must not inherit the failure of the one that it is about to replace.
+  // The instances of the version that is about to be replaced must not make its corrected successor count as failed.
   const services = (active?.app.services ?? []).filter(
     ({ name }) => active?.templates[name] === latest.templates[name] && isUpToDate(name, observed),
   );

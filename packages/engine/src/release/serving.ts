@@ -190,7 +190,7 @@ export function sideOf(
   return both.discarded.includes(template) ? 'discarded' : 'old';
 }
 
-/** Whether an instance's version is to have any users. */
+/** Whether the version that an instance runs should receive users. */
 export function mayOwnSlots(both: SideBySide | undefined, instance: Instance): boolean {
   if (both === undefined) return true;
   return { old: both.share < ALL_USERS, new: both.share > 0, discarded: false }[sideOf(both, instance)];

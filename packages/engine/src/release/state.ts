@@ -32,7 +32,7 @@ export interface Version {
 export interface ReplicaSiteRole {
   /** The URL to which the router forwards every request. */
   readonly forwardTo?: string | undefined;
-  /** It may still stay the primary site, and then goes on with the version that it had. */
+  /** The site may yet remain the primary site, and then continues with its previous version. */
   readonly isLeaving?: true;
 }
 

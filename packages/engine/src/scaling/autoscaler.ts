@@ -1,6 +1,6 @@
 /**
  * The autoscaler. It scales up immediately, but scales down only after the load has been lower for a while, so that a
- * short lull causes no restarts or session moves. It follows the rules of a HorizontalPodAutoscaler. Pure.
+ * short drop in load causes no restarts or session moves. It follows the rules of a HorizontalPodAutoscaler. Pure.
  */
 import type { Service } from '@holdfast/spec';
 import { recommendCount, isAutoscaled, type ScaleRecommendation, type LoadSample } from './load.ts';
@@ -77,12 +77,13 @@ function evaluate(
     max: Math.min(instances.max, count * MAX_GROWTH_FACTOR),
   });
   // A manually raised count, or the count at the first sample, is held for a full stabilization window.
-  const isNews = needs.length === 0 || isReleased || Math.max(...needs.map((need) => need.count)) < count;
+  const holdsCurrentCount =
+    needs.length === 0 || isReleased || Math.max(...needs.map((need) => need.count)) < count;
   // Earlier recommendations can keep instances, but never bring back those that were removed manually.
   const kept = needs
     .filter(({ at }) => now.at - at < STABILIZATION_WINDOW_MS)
     .map((need) => ({ ...need, count: Math.min(need.count, count) }));
-  const all = [...kept, { at: now.at, count: isNews ? Math.max(needed, count) : needed }];
+  const all = [...kept, { at: now.at, count: holdsCurrentCount ? Math.max(needed, count) : needed }];
   const most = Math.max(...all.map((need) => need.count));
   return {
     name,

@@ -3,7 +3,8 @@
  * looks only at the current state, so it can start at any moment. Pure.
  *
  * Invariants: an instance is only drained while enough others are ready, and an instance of a new revision must be
- * ready before an old one goes. A `replacement` gives up the second for another: old and new instances never use the same data at once.
+ * ready before an old one goes. With a `replacement` strategy, a different invariant holds instead of the
+ * second: old and new instances never use the same data at once.
  */
 import { restartsIn } from '@holdfast/base';
 

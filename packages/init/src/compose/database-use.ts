@@ -2,7 +2,7 @@
 import { filled } from './project/placeholder.ts';
 import { HOST_WORD, isOneOf, referencesIn } from './references.ts';
 import type { SourceFiles } from './source-files.ts';
-import type { Peer } from './translation.ts';
+import type { KeptService } from './translation.ts';
 
 const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
 
@@ -13,12 +13,12 @@ const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: Reg
   ['NAME', /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
 ];
 
-export function pointsAt(value: string, { hosts }: Pick<Peer, 'hosts'>): boolean {
+export function pointsAt(value: string, { hosts }: Pick<KeptService, 'hosts'>): boolean {
   return isOneOf(hosts, value) || referencesIn(value, hosts).length > 0;
 }
 
 /** Returns the hosts and URLs that share the longest prefix with a variable, as `DB_HOST` does with `DB_PORT`. */
-export function hostsBeside(name: string, { variables }: Peer): { prefix: string; value: string }[] {
+export function hostsBeside(name: string, { variables }: KeptService): { prefix: string; value: string }[] {
   const found = Object.entries(variables)
     .filter(([other, value]) => HOST_WORD.test(other) && value !== '' && !other.endsWith('_ROOT_HOST'))
     .map(([other, value]) => ({ prefix: other.replace(HOST_WORD, ''), value }))
@@ -27,11 +27,16 @@ export function hostsBeside(name: string, { variables }: Peer): { prefix: string
 }
 
 /** Returns PASSWORD, USER or NAME if the variable holds that for the server `database`. */
-export function credentialPart(name: string, value: string, peer: Peer, database: Peer): string | undefined {
+export function credentialPart(
+  name: string,
+  value: string,
+  service: KeptService,
+  database: KeptService,
+): string | undefined {
   const [part, client, server] = CREDENTIALS.find(([, pattern]) => pattern.test(name)) ?? [];
-  if (client === undefined || peer.isServer || isSwitch(name, value)) return undefined;
+  if (client === undefined || service.isServer || isSwitch(name, value)) return undefined;
   // APP_URL says nothing about APP_DB_USER.
-  const beside = hostsBeside(name, peer).filter(
+  const beside = hostsBeside(name, service).filter(
     ({ prefix }) => DATABASE_WORD.test(prefix) || prefix === name.replace(client, ''),
   );
   if (beside.length > 0) return beside.some((host) => pointsAt(host.value, database)) ? part : undefined;
@@ -60,20 +65,20 @@ export function databasesIn(connection: string): string[] {
 }
 
 /** Returns the databases on the server `database` that a service's variables name. */
-export function databasesOf(peer: Peer, database: Peer): string[] {
-  return Object.entries(peer.variables).flatMap(([name, value]) => {
-    if (value !== '' && credentialPart(name, value, peer, database) === 'NAME') return [value];
+export function databasesOf(service: KeptService, database: KeptService): string[] {
+  return Object.entries(service.variables).flatMap(([name, value]) => {
+    if (value !== '' && credentialPart(name, value, service, database) === 'NAME') return [value];
     return pointsAt(value, database) ? databasesIn(value) : [];
   });
 }
 
 /** Holdfast has one database: the one that the server creates, or else the first that a service names, if possible not for tests. */
 export function liveDatabase(
-  peers: readonly Peer[],
-  database: Peer,
+  services: readonly KeptService[],
+  database: KeptService,
   sources: SourceFiles,
 ): string | undefined {
-  const used = peers.flatMap((peer) => databasesOf(peer, database));
+  const used = services.flatMap((service) => databasesOf(service, database));
   const ofScripts = database.files.flatMap(
     ({ text = '' }) =>
       /^\s*(?:USE|CREATE\s+(?:DATABASE|SCHEMA)(?:\s+\/\*.*?\*\/|\s+IF\s+NOT\s+EXISTS)?)\s+`?([\w-]+)/im.exec(
@@ -87,13 +92,17 @@ export function liveDatabase(
       ...[...used, ...ofScripts].filter((name) => !/test/i.test(name)),
       ...used,
       ...ofScripts,
-    ].find(Boolean) ?? databaseInCode(peers, database, sources)
+    ].find(Boolean) ?? databaseInCode(services, database, sources)
   );
 }
 
 /** Rails and Hibernate create the database that their own settings name. */
-function databaseInCode(peers: readonly Peer[], database: Peer, sources: SourceFiles): string | undefined {
-  const stage = peers.map(({ variables }) => variables['RAILS_ENV']).find(Boolean) ?? 'development';
+function databaseInCode(
+  services: readonly KeptService[],
+  database: KeptService,
+  sources: SourceFiles,
+): string | undefined {
+  const stage = services.map(({ variables }) => variables['RAILS_ENV']).find(Boolean) ?? 'development';
   const names = [...sources].flatMap(([path, text]) => {
     if (!path.endsWith('database.yml'))
       return text

@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { valueAt } from '@holdfast/base';
 import { databasesOf, pointsAt } from './database-use.ts';
-import { textsOf } from './peers.ts';
+import { textsOf } from './kept-services.ts';
 import { referencesIn } from './references.ts';
 import { hasPlaceholder } from './project/placeholder.ts';
 import { pointedValue } from './translate-addresses.ts';
 import { withoutSecrets } from './translate-environment.ts';
 import { commandWords, shellLine } from './translate-process.ts';
-import type { Keys, Peer, ServiceContext } from './translation.ts';
+import type { Keys, KeptService, ServiceContext } from './translation.ts';
 
 const MIGRATES = /migrat|flyway|liquibase|alembic|db[: ](upgrade|prepare)/i;
 const TASK =
@@ -20,28 +20,29 @@ const KEEPS_RUNNING =
 const REPLACES_DATA =
   /fresh|reset|drop|wipe|flush|truncate|rollback|restore|\.sql\b|\bdown\b|seed|fixtures|loaddata|schema:load|data-loss/i;
 
-function ownCommand({ source: { entrypoint = [], command = [] } }: Peer): string {
+function ownCommand({ source: { entrypoint = [], command = [] } }: KeptService): string {
   return [...entrypoint, ...command].join(' ').trim();
 }
 
-function isAwaited({ composeName }: Peer, peers: readonly Peer[]): boolean {
-  return peers.some(
+function isAwaited({ composeName }: KeptService, services: readonly KeptService[]): boolean {
+  return services.some(
     ({ source }) => valueAt(source.depends_on, composeName, 'condition') === 'service_completed_successfully',
   );
 }
 
 /** Unless another service awaits its end, only its name and its last command tell such a container from a worker. */
-export function runsOnce(peer: Peer, peers: readonly Peer[]): boolean {
-  if (isAwaited(peer, peers)) return true;
-  const { restart = 'no', ports = [], expose = [] } = peer.source;
-  if (/always|unless/.test(restart) || ports.length + expose.length > 0 || peer.isServer) return false;
+export function runsOnce(service: KeptService, services: readonly KeptService[]): boolean {
+  if (isAwaited(service, services)) return true;
+  const { restart = 'no', ports = [], expose = [] } = service.source;
+  if (/always|unless/.test(restart) || ports.length + expose.length > 0 || service.isServer) return false;
   if (
-    peers.some(
-      (other) => other !== peer && textsOf(other).some((text) => referencesIn(text, peer.hosts).length > 0),
+    services.some(
+      (other) =>
+        other !== service && textsOf(other).some((text) => referencesIn(text, service.hosts).length > 0),
     )
   )
     return false;
-  const text = `${peer.composeName} ${ownCommand(peer)
+  const text = `${service.composeName} ${ownCommand(service)
     .replace(/(&&|;|\n)\s*echo [^;&\n]*$/, '')
     .replace(/^.*(&&|;|\n)(?=.)/s, '')}`;
   return [MIGRATES, TASK, SQL_CLIENT].some((pattern) => pattern.test(text)) && !KEEPS_RUNNING.test(text);
@@ -50,14 +51,14 @@ export function runsOnce(peer: Peer, peers: readonly Peer[]): boolean {
 /** Returns `migrations`. It runs in one service, which gets the secrets that the commands need. */
 export function translateOneShots(
   tasks: readonly ServiceContext[],
-  services: readonly ServiceContext[],
+  contexts: readonly ServiceContext[],
 ): Keys | undefined {
   const lines: string[] = [];
   let chosen: ServiceContext | undefined;
-  const all = [...tasks, ...services].map(({ peer }) => peer);
+  const all = [...tasks, ...contexts].map(({ service }) => service);
   for (const task of inStartOrder(tasks)) {
-    const host = [chosen ?? [], services].flat().find(({ peer }) => canRun(peer, task.peer));
-    const reason = whyNoMigration(task, isAwaited(task.peer, all));
+    const host = [chosen ?? [], contexts].flat().find(({ service }) => canRun(service, task.service));
+    const reason = whyNoMigration(task, isAwaited(task.service, all));
     // In a service, the same command would reach the live database, so `holdfast run` is no advice for it.
     if (usesOtherDatabase(task)) task.note('', 'left out, because it runs once and uses another database');
     else if (host === undefined)
@@ -68,31 +69,31 @@ export function translateOneShots(
     else if (reason !== undefined || (chosen ?? host) !== host)
       task.note(
         '',
-        `left out, because it runs once and ${reason ?? '`migrations.run` is taken'}; to run it: holdfast run ${host.peer.name} --context . -- COMMAND`,
+        `left out, because it runs once and ${reason ?? '`migrations.run` is taken'}; to run it: holdfast run ${host.service.name} --context . -- COMMAND`,
       );
     else {
       chosen = host;
       lines.push(lineOf(task, host));
       task.note(
         '',
-        `runs once, so it became \`migrations.run\` of ${host.peer.name}, which runs before the services of each release start`,
+        `runs once, so it became \`migrations.run\` of ${host.service.name}, which runs before the services of each release start`,
       );
     }
   }
-  return chosen && { run: lines.join(' && '), service: chosen.peer.name };
+  return chosen && { run: lines.join(' && '), service: chosen.service.name };
 }
 
 function inStartOrder(tasks: readonly ServiceContext[]): ServiceContext[] {
-  const isFree = ({ peer }: ServiceContext): boolean =>
-    tasks.every((other) => valueAt(peer.source.depends_on, other.peer.composeName) === undefined);
+  const isFree = ({ service }: ServiceContext): boolean =>
+    tasks.every((other) => valueAt(service.source.depends_on, other.service.composeName) === undefined);
   const first = tasks.find(isFree) ?? tasks[0];
   return first === undefined ? [] : [first, ...inStartOrder(tasks.filter((task) => task !== first))];
 }
 
-function canRun({ source: host }: Peer, { source: task }: Peer): boolean {
+function canRun({ source: host }: KeptService, { source: task }: KeptService): boolean {
   const hasImage =
     task.build === undefined ? task.image === host.image : isDeepStrictEqual(task.build, host.build);
-  const mounts = ({ volumes = [], secrets = [], configs = [] }: Peer['source']): object[] => [
+  const mounts = ({ volumes = [], secrets = [], configs = [] }: KeptService['source']): object[] => [
     ...volumes,
     ...secrets,
     ...configs,
@@ -104,26 +105,26 @@ function canRun({ source: host }: Peer, { source: task }: Peer): boolean {
   );
 }
 
-function whyNoMigration({ peer, database }: ServiceContext, awaited: boolean): string | undefined {
-  const text = `${peer.composeName} ${ownCommand(peer)}`;
+function whyNoMigration({ service, database }: ServiceContext, awaited: boolean): string | undefined {
+  const text = `${service.composeName} ${ownCommand(service)}`;
   if (REPLACES_DATA.test(text)) return 'may replace data';
   if (database === undefined || !(awaited || MIGRATES.test(text))) return 'is no migration';
-  return ownCommand(peer) === '' ? 'has no command of its own' : undefined;
+  return ownCommand(service) === '' ? 'has no command of its own' : undefined;
 }
 
-function usesOtherDatabase({ peer, database, databaseName, peers }: ServiceContext): boolean {
+function usesOtherDatabase({ service, database, databaseName, services }: ServiceContext): boolean {
   if (database === undefined) return false;
-  const others = peers.filter(({ isServer, isDatabase }) => isServer && !isDatabase);
+  const others = services.filter(({ isServer, isDatabase }) => isServer && !isDatabase);
   const usesOtherServer = others.some((server) =>
-    Object.values(peer.variables).some((value) => pointsAt(value, server)),
+    Object.values(service.variables).some((value) => pointsAt(value, server)),
   );
-  return usesOtherServer || databasesOf(peer, database).some((name) => name !== databaseName);
+  return usesOtherServer || databasesOf(service, database).some((name) => name !== databaseName);
 }
 
 function lineOf(task: ServiceContext, host: ServiceContext): string {
-  const { variables, source, image } = task.peer;
+  const { variables, source, image } = task.service;
   const assignments = Object.entries(variables)
-    .filter(([name, value]) => /^\w+$/.test(name) && host.peer.variables[name] !== value)
+    .filter(([name, value]) => /^\w+$/.test(name) && host.service.variables[name] !== value)
     .map(
       ([name, value]) =>
         `${name}=${shellLine([withoutSecrets(name, pointedValue(name, value, task), task)], host)} `,

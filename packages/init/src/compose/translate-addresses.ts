@@ -5,7 +5,7 @@
 import { credentialPart, DATABASE_NAME, databasesIn, hostsBeside, pointsAt } from './database-use.ts';
 import { placeholder, placeholdersIn } from './project/placeholder.ts';
 import { HOST_WORD, isOneOf, referencesIn, replaceReferences } from './references.ts';
-import type { Peer, ServiceContext } from './translation.ts';
+import type { KeptService, ServiceContext } from './translation.ts';
 
 /** Variables of well-known images that take `host:port`, and have no companion for the port. */
 const TAKES_PORT =
@@ -22,7 +22,7 @@ export function pointedValue(name: string, value: string, context: ServiceContex
 }
 
 /** The name of a service's or the database's Kubernetes Service. */
-function clusterHost({ isDatabase, name }: Peer, { app }: ServiceContext): string {
+function clusterHost({ isDatabase, name }: KeptService, { app }: ServiceContext): string {
   return `${app}-${isDatabase ? 'database' : name}`;
 }
 
@@ -31,22 +31,22 @@ function ofDatabase(part: string, value?: string): string {
 }
 
 function addressOf(
-  peer: Peer,
+  service: KeptService,
   context: ServiceContext,
   called?: number,
 ): Record<'host' | 'port' | 'address', string> {
-  const name = clusterHost(peer, context);
-  if (peer.isDatabase) {
+  const name = clusterHost(service, context);
+  if (service.isDatabase) {
     const host = ofDatabase('HOST', name);
     const port = ofDatabase('PORT', '3306');
     return { host, port, address: `${host}:${port}` };
   }
   const { port, name: portName } =
-    peer.ports.find((candidate) => candidate.port === called) ?? peer.ports[0] ?? {};
+    service.ports.find((candidate) => candidate.port === called) ?? service.ports[0] ?? {};
   const variable = (value: string, ...words: (string | undefined)[]): string =>
     placeholder({
       kind: 'provided',
-      name: ['HOLDFAST', peer.name, ...words].filter(Boolean).join('_').replaceAll('-', '_').toUpperCase(),
+      name: ['HOLDFAST', service.name, ...words].filter(Boolean).join('_').replaceAll('-', '_').toUpperCase(),
       value,
     });
   return {
@@ -56,47 +56,47 @@ function addressOf(
   };
 }
 
-function reachable({ rewritten, peer: self }: ServiceContext): Peer[] {
-  return rewritten.filter((peer) => peer !== self && peer.ports.length > 0);
+function reachable({ rewritten, service: self }: ServiceContext): KeptService[] {
+  return rewritten.filter((service) => service !== self && service.ports.length > 0);
 }
 
 /** The name must say that it is a host, because `CACHE_DRIVER: redis` does not point at a service called redis. */
 function bareHost(name: string, value: string, context: ServiceContext): string | undefined {
-  const peer = reachable(context).find(({ hosts }) => isOneOf(hosts, value));
-  if (peer === undefined) {
+  const service = reachable(context).find(({ hosts }) => isOneOf(hosts, value));
+  if (service === undefined) {
     if (HOST_WORD.test(name)) noteUnreachable(`//${value}`, `environment.${name}`, context);
     return undefined;
   }
   if (!HOST_WORD.test(name)) return undefined;
-  const { host, address } = addressOf(peer, context);
+  const { host, address } = addressOf(service, context);
   const takesPort =
-    TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && context.peer.image.name.includes('nextcloud'));
+    TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && context.service.image.name.includes('nextcloud'));
   return takesPort ? address : host;
 }
 
 function barePort(name: string, value: string, context: ServiceContext): string | undefined {
   if (!/(?<!RE|IM|EX|SUP|TRANS)PORT(_NUMBER)?$/i.test(name)) return undefined;
-  const beside = hostsBeside(name, context.peer);
-  const peer = reachable(context).find((other) => beside.some((host) => pointsAt(host.value, other)));
+  const beside = hostsBeside(name, context.service);
+  const service = reachable(context).find((other) => beside.some((host) => pointsAt(host.value, other)));
   const isItsPort =
-    peer !== undefined && (peer.isDatabase || peer.ports.some(({ port }) => String(port) === value));
-  return isItsPort ? addressOf(peer, context, Number(value)).port : undefined;
+    service !== undefined && (service.isDatabase || service.ports.some(({ port }) => String(port) === value));
+  return isItsPort ? addressOf(service, context, Number(value)).port : undefined;
 }
 
 function credential(name: string, value: string, context: ServiceContext): string | undefined {
   const database = context.rewritten.find(({ isDatabase }) => isDatabase);
-  const part = database && credentialPart(name, value, context.peer, database);
+  const part = database && credentialPart(name, value, context.service, database);
   if (part === undefined) return undefined;
   return part === 'NAME' && !isLive([value], context) ? value : ofDatabase(part);
 }
 
-/** Any other database must never lead to the live one. */
+/** A connection to another database of the server is not rewritten, so that it never reaches the live one. */
 function isLive(names: readonly string[], { databaseName }: ServiceContext): boolean {
   return names.every((name) => name === databaseName);
 }
 
-function isPublished(port: number, { peers }: ServiceContext): boolean {
-  return peers.some(({ ports }) => ports.some(({ published }) => published === port));
+function isPublished(port: number, { services }: ServiceContext): boolean {
+  return services.some(({ ports }) => ports.some(({ published }) => published === port));
 }
 
 /** A name with a dot may also be a public one, which keeps working. */
@@ -111,7 +111,7 @@ export function noteUnreachable(text: string, path: string, context: ServiceCont
         path,
         `${host}:${port} is a port that Compose published; on a cluster, use the application's URL`,
       );
-  const working = context.peers.filter(({ ports }) => ports.length > 0).flatMap(({ hosts }) => hosts);
+  const working = context.services.filter(({ ports }) => ports.length > 0).flatMap(({ hosts }) => hosts);
   const lost = context.allHosts.filter((host) => !working.includes(host) && !host.includes('.'));
   for (const { host } of referencesIn(text, lost))
     context.note(path, `the host ${host} no longer exists; that service is left out or has no \`port\``);
@@ -121,11 +121,12 @@ export function noteUnreachable(text: string, path: string, context: ServiceCont
 function withHosts(text: string, path: string, context: ServiceContext): string {
   noteUnreachable(text, path, context);
   return reachable(context).reduce(
-    (before, peer) =>
+    (before, service) =>
       replaceReferences(
         before,
-        peer.hosts,
-        ({ port, isUrl }) => addressOf(peer, context, port)[isUrl || port !== undefined ? 'address' : 'host'],
+        service.hosts,
+        ({ port, isUrl }) =>
+          addressOf(service, context, port)[isUrl || port !== undefined ? 'address' : 'host'],
       ),
     text,
   );
@@ -158,13 +159,13 @@ function withAddresses(text: string, path: string, context: ServiceContext): str
  * Returns the containers whose addresses are rewritten in a service's variables. A login that is partly in the code must stay whole, so
  * the database is among them only if the variables have all of its address and account.
  */
-export function rewrittenPeers(context: ServiceContext): readonly Peer[] {
-  const trial = { ...context, rewritten: context.peers, note: () => undefined };
-  const used = Object.entries(context.peer.variables).flatMap(([name, value]) =>
+export function rewrittenServices(context: ServiceContext): readonly KeptService[] {
+  const trial = { ...context, rewritten: context.services, note: () => undefined };
+  const used = Object.entries(context.service.variables).flatMap(([name, value]) =>
     placeholdersIn(pointedValue(name, value, trial)),
   );
   const isWhole = ['HOST', 'PORT', 'USER', 'PASSWORD'].every((part) =>
     used.some(({ name }) => name === `DATABASE_${part}`),
   );
-  return context.peers.filter(({ isDatabase }) => isWhole || !isDatabase);
+  return context.services.filter(({ isDatabase }) => isWhole || !isDatabase);
 }

@@ -10,14 +10,15 @@ import { dockerfileOf } from './image-config.ts';
 import { hasPlaceholder, isSecretName, rewrite } from './project/placeholder.ts';
 import { copiesOf } from './translate-code.ts';
 import { withoutInlineSecrets } from './translate-environment.ts';
-import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type KeptService, type ServiceContext } from './translation.ts';
 
 type Build = NonNullable<ComposeService['build']>;
 
 /** Services with the same `build` share the image of the first. */
-export function imageOf(app: string, { peer, peers, note }: ServiceContext): string {
-  const { image, build } = peer.source;
-  const first = peers.find(({ source }) => JSON.stringify(source.build) === JSON.stringify(build)) ?? peer;
+export function imageOf(app: string, { service, services, note }: ServiceContext): string {
+  const { image, build } = service.source;
+  const first =
+    services.find(({ source }) => JSON.stringify(source.build) === JSON.stringify(build)) ?? service;
   const name = image ?? first.source.image ?? `${app}-${first.name}:1`;
   if (hasPlaceholder(name))
     note('image', `${name} uses a variable that has no value in .env; replace "unset"`);
@@ -25,14 +26,14 @@ export function imageOf(app: string, { peer, peers, note }: ServiceContext): str
 }
 
 /** Returns the `build` key. There is none without the Dockerfile, or if an argument must stay out of the file. */
-export function buildOf(service: ServiceContext): Keys | undefined {
-  const copy = copiesOf(service);
-  const { build, image } = service.peer.source;
-  const base = build === undefined ? copy && { from: image } : dockerfileKeys(build, service);
+export function buildOf(serviceContext: ServiceContext): Keys | undefined {
+  const copy = copiesOf(serviceContext);
+  const { build, image } = serviceContext.service.source;
+  const base = build === undefined ? copy && { from: image } : dockerfileKeys(build, serviceContext);
   const keys = { ...base, ...defined({ copy }) };
   if (base !== undefined && buildSchema.safeParse(keys).success) return keys;
   if (copy !== undefined)
-    service.note(
+    serviceContext.note(
       'volumes',
       `without \`build\`, the image itself must copy the code to ${Object.keys(copy).join(', ')}`,
     );
@@ -81,7 +82,11 @@ export function buildCommand(image: string, build: Build, { facts, note }: Servi
  * Returns the command that starts a service on a machine, if it is built from this folder. A server's own command is
  * of no use, because it listens on a fixed port.
  */
-export function runOf({ source, ports }: Peer, isFront: boolean, folder: FolderFacts): string | undefined {
+export function runOf(
+  { source, ports }: KeptService,
+  isFront: boolean,
+  folder: FolderFacts,
+): string | undefined {
   const { build, entrypoint = [], command = [] } = source;
   if (build === undefined || !/^\.\/?$/.test(build.context ?? '.')) return undefined;
   if (ports.length === 0) return workerRun([...entrypoint, ...command], folder);

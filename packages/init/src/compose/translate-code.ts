@@ -7,9 +7,9 @@ import { hasNoDatabaseClient, isRuntime, numericUser } from './known-images.ts';
 import { boundFiles } from './mounted-files.ts';
 import type { ComposeMount } from './project/compose-schema.ts';
 import { below, CODE_FILE, SECRET_FILES, sourcesIn } from './source-files.ts';
-import type { Keys, Peer, ServiceContext } from './translation.ts';
+import type { Keys, KeptService, ServiceContext } from './translation.ts';
 
-type Context = Pick<ServiceContext, 'peer' | 'peers' | 'facts'>;
+type Context = Pick<ServiceContext, 'service' | 'services' | 'facts'>;
 
 /** A path in the project, and where the container has it. */
 interface Placed {
@@ -20,54 +20,54 @@ interface Placed {
 export const DATA_FOLDER =
   /(^|[/_.-])(uploads?|data|media|files|attachments|backups?|logs?|storage(\/app(\/public)?)?)\/?$/;
 
-function copiedBy({ source: { build }, image }: Peer): Placed[] {
+function copiedBy({ source: { build }, image }: KeptService): Placed[] {
   return (image.copied ?? []).flatMap(({ sources, target }) =>
     sources.map((source) => ({ source: posix.join(build?.context ?? '.', source), target })),
   );
 }
 
 /** Returns whether the Dockerfile copies a mounted folder to the place of the mount. */
-export function isInImage({ type, source = '', target }: ComposeMount, { peer, facts }: Context): boolean {
+export function isInImage({ type, source = '', target }: ComposeMount, { service, facts }: Context): boolean {
   if (type !== 'bind' || DATA_FOLDER.test(source) || facts.paths.get(source)?.kind !== 'folder') return false;
-  return copiedBy(peer).some((copy) => {
+  return copiedBy(service).some((copy) => {
     const inner = below(copy.source, source);
     return inner !== undefined && posix.resolve(copy.target, inner) === posix.resolve('/', target);
   });
 }
 
 /** An application's image, such as WordPress, fills its folder by itself, so that folder is data. */
-export function holdsCode(mount: ComposeMount, { peer, peers, facts }: Context): boolean {
+export function holdsCode(mount: ComposeMount, { service, services, facts }: Context): boolean {
   const { type, source = '', target } = mount;
   if (type !== 'bind' || DATA_FOLDER.test(source) || boundFiles(mount, facts).length > 0) return false;
-  const builds = ({ source: { build, volumes = [] } }: Peer): boolean =>
+  const builds = ({ source: { build, volumes = [] } }: KeptService): boolean =>
     build !== undefined && volumes.some((other) => other.source === source);
-  const isDeclared = keysOf(peer.image.Volumes).some((path) => below(path, target) !== undefined);
+  const isDeclared = keysOf(service.image.Volumes).some((path) => below(path, target) !== undefined);
   return (
-    (builds(peer) || (!isDeclared && (isRuntime(peer.image) || peers.some(builds)))) &&
+    (builds(service) || (!isDeclared && (isRuntime(service.image) || services.some(builds)))) &&
     sourcesIn(facts.sources, source).some(([path]) => CODE_FILE.test(path))
   );
 }
 
 /** Returns `build.copy`, for the code that is only mounted. */
 export function copiesOf(context: Context): Keys | undefined {
-  const { volumes = [] } = context.peer.source;
+  const { volumes = [] } = context.service.source;
   const copies = volumes
     .filter((mount) => holdsCode(mount, context) && !isInImage(mount, context))
     .map(({ source = '', target }): [string, Keys] => {
       const except = unlessEmpty(notCopied({ source, target }, context));
-      const keys = defined({ folder: source, owner: ownerOf(context.peer), except });
+      const keys = defined({ folder: source, owner: ownerOf(context.service), except });
       return [posix.resolve('/', target), keys];
     });
   return unlessEmpty(Object.fromEntries(copies));
 }
 
 /** A volume hides what the folder has there, such as the host's node_modules, and mounted data must not reach a registry. */
-function notCopied(code: Placed, { peer, peers }: Context): string[] {
-  const hidden = (peer.source.volumes ?? []).flatMap(
+function notCopied(code: Placed, { service, services }: Context): string[] {
+  const hidden = (service.source.volumes ?? []).flatMap(
     ({ type, target }) => (type === 'volume' && below(code.target, target)) || [],
   );
   // Laravel does not start without the folders in `storage`.
-  const data = peers
+  const data = services
     .flatMap(({ source: { volumes = [] } }) => volumes)
     .filter(
       ({ type, source = '', target }) =>
@@ -78,7 +78,7 @@ function notCopied(code: Placed, { peer, peers }: Context): string[] {
 }
 
 /** The mount was writable, and frameworks keep caches beside their code. PHP's servers start as root and then change their user. */
-function ownerOf({ source, image }: Peer): string | undefined {
+function ownerOf({ source, image }: KeptService): string | undefined {
   const user = source.user ?? image.User ?? '';
   if (/^(root|0|)(:|$)/.test(user))
     return /(^|\/)php:.*(fpm|apache)/.test(image.name) ? 'www-data' : undefined;
@@ -90,14 +90,14 @@ const READS_DOTENV =
 
 /** Returns the entries of `files` for the secrets that the code reads from its own folder. `init` keeps those out of images. */
 export function secretFiles(context: ServiceContext): Keys {
-  const { peer, facts, note } = context;
-  if (hasNoDatabaseClient(peer.image)) return {};
-  const copied = copiedBy(peer);
-  const mounted = (peer.source.volumes ?? []).filter(
+  const { service, facts, note } = context;
+  if (hasNoDatabaseClient(service.image)) return {};
+  const copied = copiedBy(service);
+  const mounted = (service.source.volumes ?? []).filter(
     (mount) => holdsCode(mount, context) || isInImage(mount, context),
   );
   const entries = SECRET_FILES.flatMap((name) => {
-    const isIgnored = facts.ignoredFiles.has(posix.join(peer.source.build?.context ?? '.', name));
+    const isIgnored = facts.ignoredFiles.has(posix.join(service.source.build?.context ?? '.', name));
     return [...(isIgnored ? [] : copied), ...mounted].flatMap(({ source = '', target }): [string, Keys][] => {
       const file = posix.join(source, name);
       const path = posix.resolve('/', target, name);
@@ -122,9 +122,9 @@ export function noteCode(context: ServiceContext): void {
   noteCompiledDotenv(context);
 }
 
-function notePrompt({ peer, note }: ServiceContext): void {
-  const { entrypoint, command } = peer.source;
-  const { Cmd, Entrypoint } = peer.image;
+function notePrompt({ service, note }: ServiceContext): void {
+  const { entrypoint, command } = service.source;
+  const { Cmd, Entrypoint } = service.image;
   const start = [...(entrypoint ?? Entrypoint ?? []), ...(command ?? (entrypoint ? [] : Cmd) ?? [])].join(
     ' ',
   );
@@ -133,7 +133,7 @@ function notePrompt({ peer, note }: ServiceContext): void {
   );
   if (
     isPrompt ||
-    (start === '' && /^(ruby|python|node|golang|openjdk|eclipse-temurin)(:|$)/.test(peer.image.name))
+    (start === '' && /^(ruby|python|node|golang|openjdk|eclipse-temurin)(:|$)/.test(service.image.name))
   )
     note(
       'command',
@@ -142,8 +142,8 @@ function notePrompt({ peer, note }: ServiceContext): void {
 }
 
 /** A bundler writes these variables into the browser's code while the image is built. */
-function noteCompiledDotenv({ peer, facts, note }: ServiceContext): void {
-  const { build } = peer.source;
+function noteCompiledDotenv({ service, facts, note }: ServiceContext): void {
+  const { build } = service.source;
   if (build === undefined) return;
   const dotenv = posix.join(build.context ?? '.', '.env');
   const dockerfile = facts.dockerfiles.get(dockerfileOf(build)) ?? '';
@@ -164,21 +164,21 @@ function noteCompiledDotenv({ peer, facts, note }: ServiceContext): void {
 const MOST_LISTED_FILES = 3;
 
 /** A service's own port is mostly in a log line, but that of another service is an address for the browser. */
-function noteBrowserAddresses({ peer, peers, facts, note }: ServiceContext): void {
-  const foldersOf = ({ source: { build, volumes = [] } }: Peer): string[] => [
+function noteBrowserAddresses({ service, services, facts, note }: ServiceContext): void {
+  const foldersOf = ({ source: { build, volumes = [] } }: KeptService): string[] => [
     ...(build === undefined ? [] : [build.context ?? '.']),
     ...volumes.flatMap(({ type, source = '' }) => (type === 'bind' ? [source] : [])),
   ];
-  const args = Object.values(peer.source.build?.args ?? {}).join(' ');
-  const texts = foldersOf(peer).flatMap((folder) => {
+  const args = Object.values(service.source.build?.args ?? {}).join(' ');
+  const texts = foldersOf(service).flatMap((folder) => {
     const dotenv = posix.join(folder, '.env');
     const variables = Object.values(facts.envFiles.get(dotenv) ?? {}).join(' ');
     return [...sourcesIn(facts.sources, folder), [dotenv, variables] as const];
   });
-  for (const other of peers.filter((one) => one !== peer && one.isHttp)) {
+  for (const other of services.filter((one) => one !== service && one.isHttp)) {
     const port = other.ports[0]?.published;
-    const names = Object.keys(peer.variables).filter(
-      (name) => /^\w+$/.test(name) && peer.variables[name] === String(port),
+    const names = Object.keys(service.variables).filter(
+      (name) => /^\w+$/.test(name) && service.variables[name] === String(port),
     );
     const forms = [port, ...names.map((name) => `.{1,30}${name}`)].join('|');
     const address = new RegExp(String.raw`//(localhost|127\.0\.0\.1):(${forms})\b`);

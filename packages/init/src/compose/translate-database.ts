@@ -5,7 +5,7 @@ import { unlessEmpty } from '@holdfast/spec/parse';
 import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
 import { translateLogins } from './translate-logins.ts';
-import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type Note, type KeptService, type ServiceContext } from './translation.ts';
 
 /** Holdfast has its own accounts, health checks and process for the server. */
 const REPLACED_KEYS: readonly string[] = [
@@ -39,10 +39,10 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([['default_time_zone', 
 type Option = readonly [name: string, value: string | undefined];
 
 export function translateDatabase(context: ServiceContext): Keys {
-  const { peer, note } = context;
+  const { service, note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
-  noteLeftOut(peer, note);
-  if (context.databaseName === undefined && context.peers.length > 1)
+  noteLeftOut(service, note);
+  if (context.databaseName === undefined && context.services.length > 1)
     note(
       '',
       'has no name that the project shows; if the code names its database, set `database.name` to that',
@@ -55,30 +55,30 @@ export function translateDatabase(context: ServiceContext): Keys {
       name: nameOf(context),
       memory: pool && `${Math.ceil(bytes / 1024 ** 2)}Mi`,
       settings: unlessEmpty(settings),
-      hostNames: [...new Set(peer.hosts)],
+      hostNames: [...new Set(service.hosts)],
       hostPort: port === undefined || port === '3306' ? undefined : Number(port),
       logins: unlessEmpty(translateLogins(context)),
-      initialData: unlessEmpty(scriptsOf(peer).map(({ file }) => file)),
+      initialData: unlessEmpty(scriptsOf(service).map(({ file }) => file)),
     }),
   };
 }
 
 /** With MARIADB_DATABASE_FILE, the name is the content of a mounted file. */
-function nameOf({ peer, databaseName: name = '' }: ServiceContext): string | undefined {
-  const written = peer.files.find(({ path }) => path === name)?.text?.trim() ?? name;
+function nameOf({ service, databaseName: name = '' }: ServiceContext): string | undefined {
+  const written = service.files.find(({ path }) => path === name)?.text?.trim() ?? name;
   return /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written;
 }
 
 /** The command line overrides the option files, which override the variables. */
-function settingsOf({ peer, note }: ServiceContext): Record<string, string> {
-  const { TZ: zone, MYSQL_TCP_PORT: port } = peer.variables;
+function settingsOf({ service, note }: ServiceContext): Record<string, string> {
+  const { TZ: zone, MYSQL_TCP_PORT: port } = service.variables;
   return Object.fromEntries([
     ...(zone === undefined || hasPlaceholder(zone) ? [] : [['time_zone', zone] as const]),
     ...(port === undefined ? [] : [['port', port] as const]),
-    ...peer.files
+    ...service.files
       .filter(isOptionFile)
       .flatMap(({ key, text = '' }) => toSettings(fileOptions(text), key, note)),
-    ...toSettings(commandOptions(peer.source.command ?? [], note), 'command', note),
+    ...toSettings(commandOptions(service.source.command ?? [], note), 'command', note),
   ]);
 }
 
@@ -86,7 +86,7 @@ function isOptionFile({ path }: { readonly path: string }): boolean {
   return path.endsWith('.cnf');
 }
 
-function noteLeftOut({ source, files }: Peer, note: Note): void {
+function noteLeftOut({ source, files }: KeptService, note: Note): void {
   noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
   for (const name of Object.keys(source.environment ?? {}).filter((key) => !ACCOUNT_VARIABLE.test(key)))
     note(`environment.${name}`, 'left out');
@@ -114,7 +114,7 @@ function isScript({ path, file }: MountedFile): boolean {
 }
 
 /** Returns the start-up SQL, in the order in which the image runs it. */
-export function scriptsOf({ files }: Pick<Peer, 'files'>): MountedFile[] {
+export function scriptsOf({ files }: Pick<KeptService, 'files'>): MountedFile[] {
   return files.filter(isScript).toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 

@@ -17,21 +17,21 @@ import type { Keys, ServiceContext } from './translation.ts';
 
 /** Fills `context.env`, and returns `envFrom`. */
 export function translateEnvironment(context: ServiceContext): Keys[] {
-  const { peer, facts, note } = context;
-  const { env_file = [], environment = {} } = peer.source;
+  const { service, facts, note } = context;
+  const { env_file = [], environment = {} } = service.source;
   for (const { path } of env_file.filter((file) => !facts.paths.has(file.path) && file.required !== 'false'))
     note('env_file', `${path} is left out, because it does not exist`);
-  for (const name of Object.keys(environment).filter((key) => !Object.hasOwn(peer.variables, key)))
+  for (const name of Object.keys(environment).filter((key) => !Object.hasOwn(service.variables, key)))
     note(`environment.${name}`, 'left out, because neither .env nor the shell has a value');
   const files = env_file.map(({ path }) => path).filter((path) => facts.envFiles.has(path));
   const inherited = new Map(
-    [peer.image.variables, ...files.map((path) => facts.envFiles.get(path))].flatMap((set) =>
+    [service.image.variables, ...files.map((path) => facts.envFiles.get(path))].flatMap((set) =>
       Object.entries(set ?? {}),
     ),
   );
   // Holdfast's variables of these names take precedence over everything but `env`.
   for (const name of [...DATABASE_PARTS, 'DATABASE_URL']) inherited.delete(name);
-  for (const [name, value] of Object.entries(peer.variables))
+  for (const [name, value] of Object.entries(service.variables))
     translateVariable(
       name,
       value,
@@ -49,13 +49,13 @@ function translateVariable(name: string, value: string, isInherited: boolean, co
   else if (!isInherited)
     setVariable(
       name,
-      Object.hasOwn(context.peer.source.environment ?? {}, name) ? value : hidden(name, value),
+      Object.hasOwn(context.service.source.environment ?? {}, name) ? value : hidden(name, value),
       context,
     );
 }
 
-function noteReserved(name: string, value: string, { peer, note }: ServiceContext): void {
-  if (value !== (name === 'PORT' ? String(peer.ports[0]?.port) : '0.0.0.0'))
+function noteReserved(name: string, value: string, { service, note }: ServiceContext): void {
+  if (value !== (name === 'PORT' ? String(service.ports[0]?.port) : '0.0.0.0'))
     note(`environment.${name}`, 'left out, because this name is reserved for Holdfast');
 }
 
@@ -68,17 +68,17 @@ function withoutFileSuffix(name: string, { note }: ServiceContext): string {
 }
 
 function setVariable(name: string, value: string, context: ServiceContext): void {
-  const { env, provided, secrets, peer } = context;
+  const { env, provided, secrets, service } = context;
   const text = withoutSecrets(name, value, context);
   const all = placeholdersIn(text);
   const [first] = all;
   for (const found of all) if (found.kind === 'provided') provided.add(found.name);
   if (first === undefined)
-    env[name] = looksRandom(text) ? secrets.add(peer.name, name, text) : { value: text };
+    env[name] = looksRandom(text) ? secrets.add(service.name, name, text) : { value: text };
   else if (all.every(({ kind }) => kind === 'secret'))
-    env[name] = secrets.add(peer.name, name, revealed(text));
+    env[name] = secrets.add(service.name, name, revealed(text));
   else if (text !== placeholder(first)) env[name] = templateOf(name, text, context);
-  else if (first.kind === 'required') env[name] = secrets.add(peer.name, first.name, undefined);
+  else if (first.kind === 'required') env[name] = secrets.add(service.name, first.name, undefined);
   else if (first.name !== name) env[name] = { variable: first.name };
 }
 
@@ -104,21 +104,21 @@ function templateOf(name: string, text: string, context: ServiceContext): Keys {
 
 /** Makes a placeholder's value available to the service, and returns the name of the variable that has it. */
 export function useVariable(found: Placeholder, context: ServiceContext): string {
-  const { peer, env, secrets, provided } = context;
+  const { service, env, secrets, provided } = context;
   const { kind, value } = found;
   const name = found.name.replaceAll(/\W/g, '_');
   if (kind === 'provided') {
     provided.add(name);
     return name;
   }
-  const own = Object.hasOwn(peer.variables, name) ? peer.variables[name] : undefined;
+  const own = Object.hasOwn(service.variables, name) ? service.variables[name] : undefined;
   const isTaken =
     own === undefined
       ? /^(DATABASE_[A-Z]+|HOST|PORT)$/.test(name)
       : ![value, placeholder(found)].includes(pointedValue(name, own, context));
-  if (isTaken || secrets.clashes(peer.name, name, value))
+  if (isTaken || secrets.clashes(service.name, name, value))
     return useVariable({ ...found, name: `${name}_2` }, context);
-  env[name] = secrets.add(peer.name, name, value);
+  env[name] = secrets.add(service.name, name, value);
   return name;
 }
 

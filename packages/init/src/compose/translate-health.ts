@@ -4,7 +4,7 @@ import type { ImageFacts } from './known-images.ts';
 import { placeholder, rewrite } from './project/placeholder.ts';
 import { replaceReferences } from './references.ts';
 import { shellLine, shellReference, translatedWords } from './translate-process.ts';
-import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type KeptService, type ServiceContext } from './translation.ts';
 
 /** Compose never gives up on a container that starts slowly, and a first start often installs the application. */
 const LEAST_START_SECONDS = 300;
@@ -14,33 +14,33 @@ export function translateHealth(context: ServiceContext): Keys | undefined {
   const {
     source: { healthcheck = {} },
     ports,
-  } = context.peer;
+  } = context.service;
   const [kind, ...written] = healthcheck.test ?? imageTest(context);
   if (written.length === 0 || healthcheck.disable === 'true')
     return ports.length > 0 ? { tcp: true, start: `${LEAST_START_SECONDS}s` } : undefined;
   const translated = ['test', 'interval', 'timeout', 'retries', 'start_period', 'start_interval', 'disable'];
   noteOtherKeys(healthcheck, translated, 'healthcheck', context.note);
   const words = translatedWords(
-    written.map((word) => withOwnAddress(word, context.peer)),
+    written.map((word) => withOwnAddress(word, context.service)),
     'healthcheck',
     context,
   );
   return {
     command: kind === 'CMD-SHELL' ? script(words.join(' '), context) : shellLine(words, context),
-    ...translateTimes(context.peer),
+    ...translateTimes(context.service),
   };
 }
 
 /** An image that checks itself with a program of its own often has no shell. */
-function imageTest({ peer, note }: ServiceContext): readonly string[] {
-  const test = peer.image.Healthcheck?.Test ?? [];
+function imageTest({ service, note }: ServiceContext): readonly string[] {
+  const test = service.image.Healthcheck?.Test ?? [];
   if (test[0] !== 'CMD' || /\b(curl|wget|sh|bash)$/.test(test[1] ?? '')) return test;
   note('healthcheck', "the image's own is left out; if the image has /bin/sh, it can be `health.command`");
   return [];
 }
 
 /** Code from the folder may also run on a machine, where each instance has another port. */
-function withOwnAddress(word: string, { hosts, ports: [main], source }: Peer): string {
+function withOwnAddress(word: string, { hosts, ports: [main], source }: KeptService): string {
   const local = ['localhost', '127.0.0.1'];
   return replaceReferences(
     word,
@@ -72,7 +72,7 @@ function script(line: string, context: ServiceContext): string {
   );
 }
 
-function translateTimes({ source: { healthcheck = {} }, image }: Peer): Keys {
+function translateTimes({ source: { healthcheck = {} }, image }: KeptService): Keys {
   const declared: NonNullable<ImageFacts['Healthcheck']> = image.Healthcheck ?? {};
   const time = (own: string | undefined, nanoseconds = 0, usual = 30): number =>
     (own === undefined ? Math.ceil(nanoseconds / 1e9) : seconds(own)) || usual;

@@ -1,12 +1,12 @@
 /** Finds the logins that a database container creates, so that the application can keep using them. Pure. */
 import { placeholdersIn, revealed } from './project/placeholder.ts';
-import type { Keys, Peer, ServiceContext } from './translation.ts';
+import type { Keys, KeptService, ServiceContext } from './translation.ts';
 
 const CREATED_USER =
   /\b(?:CREATE\s+USER(?:\s+IF\s+NOT\s+EXISTS)?|ALTER\s+USER|GRANT\s[^;]*?\sTO)\s+['"`]?([\w.-]+)['"`]?(?:@\S+)?\s+IDENTIFIED\s+(?:WITH\s+\S+\s+)?BY\s+(['"])([^'"\\]*)\2/gi;
 
 /** Returns the value of a variable of the official images, which also take each from a file. */
-function setting({ variables, files }: Peer, name: string): string | undefined {
+function setting({ variables, files }: KeptService, name: string): string | undefined {
   const [value] = ['MARIADB_', 'MYSQL_'].flatMap(
     (prefix) =>
       variables[prefix + name] ??
@@ -16,14 +16,16 @@ function setting({ variables, files }: Peer, name: string): string | undefined {
   return value;
 }
 
-export function translateLogins({ peer, secrets }: ServiceContext): Keys {
-  const allowsEmpty = Object.keys(peer.variables).some((name) => /ALLOW_EMPTY_(ROOT_)?PASSWORD$/.test(name));
-  const rootPassword = setting(peer, 'ROOT_PASSWORD') ?? (allowsEmpty ? '' : undefined);
-  const ofScripts = peer.files.flatMap(({ text = '' }) =>
+export function translateLogins({ service, secrets }: ServiceContext): Keys {
+  const allowsEmpty = Object.keys(service.variables).some((name) =>
+    /ALLOW_EMPTY_(ROOT_)?PASSWORD$/.test(name),
+  );
+  const rootPassword = setting(service, 'ROOT_PASSWORD') ?? (allowsEmpty ? '' : undefined);
+  const ofScripts = service.files.flatMap(({ text = '' }) =>
     [...text.matchAll(CREATED_USER)].map(([, user = '', , password]) => [user, password] as const),
   );
   const logins = new Map([
-    [revealed(setting(peer, 'USER') ?? ''), setting(peer, 'PASSWORD') ?? ''],
+    [revealed(setting(service, 'USER') ?? ''), setting(service, 'PASSWORD') ?? ''],
     ['root', rootPassword],
     ...ofScripts,
   ]);
@@ -32,7 +34,7 @@ export function translateLogins({ peer, secrets }: ServiceContext): Keys {
     if (password === '') return [[user, {}]];
     const isKnown = placeholdersIn(password).every(({ kind }) => kind === 'secret');
     const key = `DATABASE_${user.replaceAll(/\W/g, '_').toUpperCase()}_PASSWORD`;
-    return [[user, secrets.add(peer.name, key, isKnown ? revealed(password) : undefined)]];
+    return [[user, secrets.add(service.name, key, isKnown ? revealed(password) : undefined)]];
   });
   return Object.fromEntries(entries);
 }

@@ -4,26 +4,26 @@ import { keysOf } from '@holdfast/base';
 import { shellWord } from '@holdfast/base/text';
 import { belongsToHost } from './inspect-compose.ts';
 import { boundFiles, type MountedFile } from './mounted-files.ts';
-import { anonymousSource } from './peers.ts';
+import { anonymousSource } from './kept-services.ts';
 import type { ComposeMount } from './project/compose-schema.ts';
 import { hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
 import { noteUnreachable } from './translate-addresses.ts';
 import { withoutUnset } from './translate-environment.ts';
 import { copiesOf, DATA_FOLDER, holdsCode, isInImage, secretFiles } from './translate-code.ts';
-import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type KeptService, type ServiceContext } from './translation.ts';
 import { below } from './source-files.ts';
 import { userFoldersIn } from './user-folders.ts';
 
 export function translateVolumes(context: ServiceContext): Keys {
-  const { peer, facts } = context;
+  const { service, facts } = context;
   const volumes: Keys = {};
-  const folders = (peer.source.volumes ?? []).filter((mount) => boundFiles(mount, facts).length === 0);
+  const folders = (service.source.volumes ?? []).filter((mount) => boundFiles(mount, facts).length === 0);
   const code = folders.filter((mount) => isCode(mount, context));
   const own = folders.filter((mount) => !code.includes(mount));
   for (const mount of [...own, ...imageVolumes(context)]) {
     const path = posix.resolve('/', mount.target);
     const note = (message: string): void => context.note('volumes', `${mount.target} ${message}`);
-    const { source = anonymousSource(peer.composeName, path) } = mount;
+    const { source = anonymousSource(service.composeName, path) } = mount;
     const name = (): string => context.volumeName(source);
     const reason = whyLeftOut(mount, context);
     if (reason !== undefined) note(`is left out, because ${reason}`);
@@ -50,12 +50,12 @@ export function translateVolumes(context: ServiceContext): Keys {
 /** Returns the folders inside mounted code that a service writes users' files to, and that no other mount takes care of. */
 function userFolders(
   code: ComposeMount,
-  { peer, peers, facts }: ServiceContext,
+  { service, services, facts }: ServiceContext,
 ): { readonly source: string; readonly target: string }[] {
-  const binds = peers
+  const binds = services
     .flatMap(({ source: { volumes = [] } }) => volumes)
     .filter(({ type }) => type === 'bind');
-  const others = (peer.source.volumes ?? []).filter((mount) => mount !== code);
+  const others = (service.source.volumes ?? []).filter((mount) => mount !== code);
   return userFoldersIn(code.source ?? '', facts).flatMap((inner) => {
     const source = `./${posix.join(code.source ?? '', inner)}`;
     const target = posix.resolve('/', code.target, inner);
@@ -96,7 +96,7 @@ function importAdvice(volume: string, source: string, { facts }: ServiceContext)
 }
 
 /** Compose keeps the volumes that an image declares across restarts and new versions. */
-function imageVolumes({ peer: { source, image } }: ServiceContext): ComposeMount[] {
+function imageVolumes({ service: { source, image } }: ServiceContext): ComposeMount[] {
   const mounted = [
     ...(source.volumes ?? []).map(({ target }) => posix.resolve('/', target)),
     source['tmpfs'],
@@ -112,43 +112,45 @@ const PACKAGE_FOLDER = /\/(node_modules|vendor|\.venv|\.next|(local|vendor)\/bun
 function whyLeftOut(mount: ComposeMount, context: ServiceContext): string | undefined {
   if (mount.type === 'bind') return whyBindIsLeftOut(mount, context);
   if (mount.type !== 'volume') return `its type is ${mount.type}`;
-  const { copied = [] } = context.peer.image;
+  const { copied = [] } = context.service.image;
   const path = posix.join(mount.target, '/');
   // A volume with a name may hold data, unless it is where a package manager installs.
   const hasFiles =
     (mount.source === undefined && copied.some(({ target }) => `${target}/`.startsWith(path))) ||
     PACKAGE_FOLDER.test(path);
-  return (context.peer.source.build ?? copiesOf(context)) !== undefined && hasFiles && !DATA_FOLDER.test(path)
+  return (context.service.source.build ?? copiesOf(context)) !== undefined &&
+    hasFiles &&
+    !DATA_FOLDER.test(path)
     ? 'an empty volume would hide what the image has there; files written there are lost with each release'
     : undefined;
 }
 
 function whyBindIsLeftOut(
   { source = '', read_only }: ComposeMount,
-  { facts, peers }: ServiceContext,
+  { facts, services }: ServiceContext,
 ): string | undefined {
   const kind = facts.paths.get(source)?.kind;
   if (belongsToHost(source)) return `${source} belongs to the host`;
   if (kind === 'file') return `${source} is outside the project`;
   if (kind === undefined && /[^/.]\.\w+$/.test(source)) return `${source} does not exist`;
-  if (read_only === 'true' && !peers.some((other) => writesTo(source, other)))
+  if (read_only === 'true' && !services.some((other) => writesTo(source, other)))
     return `${source} is a read-only folder; list its files in \`files\`, or add it to \`build.copy\``;
   return /^\.\/?$/.test(source)
     ? 'it is the whole project; if the image needs it, add it to `build.copy`'
     : undefined;
 }
 
-function writesTo(folder: string, { source: { volumes = [] } }: Peer): boolean {
+function writesTo(folder: string, { source: { volumes = [] } }: KeptService): boolean {
   return volumes.some(({ source, read_only }) => source === folder && read_only !== 'true');
 }
 
 export function translateFiles(context: ServiceContext): Keys {
-  const { peer, note } = context;
+  const { service, note } = context;
   for (const key of ['secrets', 'configs'] as const)
-    for (const grant of peer.source[key] ?? [])
+    for (const grant of service.source[key] ?? [])
       if (keysOf(grant).some((name) => ['uid', 'gid', 'mode'].includes(name)))
         note(key, `${grant.source} loses its owner and mode`);
-  const entries = peer.files.flatMap((mounted): [string, Keys][] => {
+  const entries = service.files.flatMap((mounted): [string, Keys][] => {
     const { key, path, file, text } = mounted;
     if ((file ?? text) === undefined) {
       note(key, `${path} is left out, because it is not an existing file; add it to \`files\``);
@@ -171,7 +173,7 @@ const MAY_HAVE_SECRET =
 
 /** The project's file stays as it is, so that Compose keeps working. */
 function sourceOf({ key, path, file, text = '' }: MountedFile, context: ServiceContext): Keys {
-  const { secrets, peer } = context;
+  const { secrets, service } = context;
   if (key !== 'secrets') noteUnreachable(text, key, context);
   if (file !== undefined) return { file };
   const content = withoutUnset(text, key, context);
@@ -179,7 +181,7 @@ function sourceOf({ key, path, file, text = '' }: MountedFile, context: ServiceC
     return { value: content };
   const isComplete = placeholdersIn(content).every(({ kind }) => kind === 'secret');
   return secrets.add(
-    peer.name,
+    service.name,
     path.slice(1).replaceAll(/[^\w.-]/g, '_'),
     isComplete ? revealed(content) : undefined,
   );

@@ -10,7 +10,7 @@ import { useVariable, withoutInlineSecrets, withoutUnset } from './translate-env
 import type { Keys, ServiceContext } from './translation.ts';
 
 export function translateProcess(context: ServiceContext): Keys {
-  const { working_dir: workingDir, stop_signal: signal, stop_grace_period: grace } = context.peer.source;
+  const { working_dir: workingDir, stop_signal: signal, stop_grace_period: grace } = context.service.source;
   return {
     ...translateCommand(context),
     ...translateUser(context),
@@ -23,7 +23,7 @@ export function translateProcess(context: ServiceContext): Keys {
 }
 
 function translateCommand(context: ServiceContext): Keys {
-  const { source, image } = context.peer;
+  const { source, image } = context.service;
   const words = commandWords(context);
   if (words.length === 0) return {};
   if (source.entrypoint !== undefined) return { command: shellLine(words, context) };
@@ -41,14 +41,14 @@ function translateCommand(context: ServiceContext): Keys {
 }
 
 export function commandWords(context: ServiceContext): string[] {
-  const { entrypoint = [], command = [] } = context.peer.source;
+  const { entrypoint = [], command = [] } = context.service.source;
   return translatedWords([...entrypoint, ...command], 'command', context);
 }
 
 /** Returns the words with placeholders for secrets. */
 export function translatedWords(written: readonly string[], path: string, context: ServiceContext): string[] {
   if (written.length === 0) return [];
-  const name = `${context.peer.name.replaceAll('-', '_').toUpperCase()}_PASSWORD`;
+  const name = `${context.service.name.replaceAll('-', '_').toUpperCase()}_PASSWORD`;
   noteUnreachable(written.join(WORD_BREAK), path, context);
   const words = written.map((word) => withoutUnset(word, path, context));
   const isClient = words.some((word) => /^(mysql|mariadb)[\w-]*$/.test(word));
@@ -81,7 +81,7 @@ export function shellReference(found: Placeholder, context: ServiceContext): str
 }
 
 /** `runAsRoot` only lifts the check for a numeric user, so the container starts as the user of its image. */
-function translateUser({ peer: { source, image }, note }: ServiceContext): Keys {
+function translateUser({ service: { source, image }, note }: ServiceContext): Keys {
   if (source.user === undefined) {
     if (/^[1-9]\d*(:\d+)?$/.test(image.User ?? '')) return { user: userKey(String(image.User)) };
     if (!/^(root|0|)(:|$)/.test(image.User ?? 'unknown'))

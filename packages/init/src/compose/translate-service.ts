@@ -8,13 +8,13 @@ import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { databasesOf, pointsAt } from './database-use.ts';
 import { hasNoDatabaseClient, isTool } from './known-images.ts';
-import { isPlainTcp, textsOf } from './peers.ts';
+import { isPlainTcp, textsOf } from './kept-services.ts';
 import { noteCode } from './translate-code.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { translateHealth } from './translate-health.ts';
 import { translateFiles, translateVolumes } from './translate-mounts.ts';
 import { translateProcess } from './translate-process.ts';
-import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type KeptService, type ServiceContext } from './translation.ts';
 
 export function translateService(context: ServiceContext, folder: FolderFacts): Keys {
   const { env } = context;
@@ -23,15 +23,15 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
   const envFrom = translateEnvironment(context);
   // React's development server exits when its input closes, unless CI is set.
   if (
-    context.peer.source['stdin_open'] === 'true' &&
-    programOf(context.peer, folder)?.package?.dependencies.includes('react-scripts')
+    context.service.source['stdin_open'] === 'true' &&
+    programOf(context.service, folder)?.package?.dependencies.includes('react-scripts')
   )
     env['CI'] ??= { value: 'true' };
   const process = translateProcess(context);
   const health = translateHealth(context);
   const volumes = translateVolumes(context);
   const files = translateFiles(context);
-  const needed = neededPeers(context);
+  const needed = neededServices(context);
   const account = translateAccount(context, folder);
   return {
     ...process,
@@ -52,11 +52,11 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
 }
 
 /** A service that is alone needs its names only if it uses one itself. */
-function hostNamesOf({ peer, peers }: ServiceContext): string[] | undefined {
+function hostNamesOf({ service, services }: ServiceContext): string[] | undefined {
   const isNamed =
-    peers.some((other) => other !== peer && !other.isDatabase) ||
-    textsOf(peer).some((text) => pointsAt(text, peer));
-  return peer.ports.length > 0 && isNamed ? [...new Set(peer.hosts)] : undefined;
+    services.some((other) => other !== service && !other.isDatabase) ||
+    textsOf(service).some((text) => pointsAt(text, service));
+  return service.ports.length > 0 && isNamed ? [...new Set(service.hosts)] : undefined;
 }
 
 /** A service keeps what it had under Compose: a login that may create its own tables, and no variables but its own. */
@@ -64,7 +64,7 @@ function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
   const { database, provided, env } = context;
   if (database === undefined) return {};
   if (!mayUseDatabase(context, database)) return { databaseAccount: false };
-  for (const name of new Set(databasesOf(context.peer, database)))
+  for (const name of new Set(databasesOf(context.service, database)))
     if (name !== context.databaseName)
       context.note(
         '',
@@ -79,15 +79,19 @@ function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
 }
 
 /** The project's own code may have the address anywhere. It gets in only with the password, as before. */
-function mayUseDatabase({ peer, peers, note }: ServiceContext, database: Peer): boolean {
-  const isClient = (one: Peer): boolean =>
+function mayUseDatabase({ service, services, note }: ServiceContext, database: KeptService): boolean {
+  const isClient = (one: KeptService): boolean =>
     textsOf(one).some((text) => pointsAt(text, database)) ||
-    (!hasNoDatabaseClient(one.image) && neededPeers({ peer: one, peers }).includes(database));
-  if (peer.isServer) return false;
-  if (peer.source.build !== undefined || isClient(peer) || /phpmyadmin|adminer/.test(peer.image.name))
+    (!hasNoDatabaseClient(one.image) && neededServices({ service: one, services }).includes(database));
+  if (service.isServer) return false;
+  if (
+    service.source.build !== undefined ||
+    isClient(service) ||
+    /phpmyadmin|adminer/.test(service.image.name)
+  )
     return true;
-  if (hasNoDatabaseClient(peer.image)) return false;
-  const showsClient = peers.some((other) => !other.isServer && !isTool(other.image) && isClient(other));
+  if (hasNoDatabaseClient(service.image)) return false;
+  const showsClient = services.some((other) => !other.isServer && !isTool(other.image) && isClient(other));
   if (showsClient)
     note(
       '',
@@ -96,7 +100,7 @@ function mayUseDatabase({ peer, peers, note }: ServiceContext, database: Peer): 
   return !showsClient;
 }
 
-function noteDifferences({ peer: { source, image, ports, isServer }, note }: ServiceContext): void {
+function noteDifferences({ service: { source, image, ports, isServer }, note }: ServiceContext): void {
   noteOtherKeys(source, SERVICE_KEYS, '', note);
   const { restart = ports.length === 0 ? 'no' : 'always' } = source;
   if (!/always|unless/.test(restart))
@@ -116,22 +120,25 @@ function noteDifferences({ peer: { source, image, ports, isServer }, note }: Ser
     );
 }
 
-function neededPeers({ peer: { source }, peers }: Pick<ServiceContext, 'peer' | 'peers'>): Peer[] {
+function neededServices({
+  service: { source },
+  services,
+}: Pick<ServiceContext, 'service' | 'services'>): KeptService[] {
   const names = [
     ...Object.keys(source.depends_on ?? {}),
     ...(source.links ?? []).map((link) => link.split(':')[0]),
   ];
-  return peers.filter(({ composeName }) => names.includes(composeName));
+  return services.filter(({ composeName }) => names.includes(composeName));
 }
 
-function translatePorts({ peer, note }: ServiceContext): Keys {
-  const { ports = [], expose = [] } = peer.source;
+function translatePorts({ service, note }: ServiceContext): Keys {
+  const { ports = [], expose = [] } = service.source;
   for (const { target } of [...ports, ...expose].filter((port) => !isPlainTcp(port)))
     note('ports', `${target} is left out, because it is not a single TCP port`);
   for (const { target, published = '' } of ports)
     if (!/^\d*$/.test(published))
       note('ports', `${target} is not published as ${published}, which is not a number`);
-  const [main, ...others] = peer.ports;
+  const [main, ...others] = service.ports;
   if (main === undefined) {
     note('', 'became a worker, because no port is known; if it listens, set `port`');
     return { port: 'none' };
@@ -142,41 +149,45 @@ function translatePorts({ peer, note }: ServiceContext): Keys {
   });
   return {
     port: main.port,
-    ...(peer.isHttp ? {} : { protocol: 'tcp' }),
+    ...(service.isHttp ? {} : { protocol: 'tcp' }),
     ...defined({ ports: unlessEmpty(Object.fromEntries(named)) }),
   };
 }
 
 /** Compose runs one container, and stops it before it starts the next. A program with data may depend on both. */
-function translateInstances({ peer, note }: ServiceContext, folder: FolderFacts, hasVolumes: boolean): Keys {
-  const min = Number(valueAt(peer.source.deploy, 'replicas') ?? peer.source.scale ?? 1);
-  const schedules = runsScheduler(peer);
+function translateInstances(
+  { service, note }: ServiceContext,
+  folder: FolderFacts,
+  hasVolumes: boolean,
+): Keys {
+  const min = Number(valueAt(service.source.deploy, 'replicas') ?? service.source.scale ?? 1);
+  const schedules = runsScheduler(service);
   if (schedules && min > 1)
     note(
       '',
       `has 1 instance instead of ${min}, because each would repeat the scheduled work; to scale it, move the scheduler to a service of its own`,
     );
-  const isAlone = min === 1 && (hasVolumes || !peer.isHttp || buildsScheduler(peer, folder));
+  const isAlone = min === 1 && (hasVolumes || !service.isHttp || buildsScheduler(service, folder));
   return schedules || isAlone ? structuredClone(RUNS_ONCE) : { instances: { min } };
 }
 
-function runsScheduler({ composeName, image, source }: Peer): boolean {
+function runsScheduler({ composeName, image, source }: KeptService): boolean {
   const { entrypoint = [], command = entrypoint.length > 0 ? [] : (image.Cmd ?? []) } = source;
   return isScheduler(composeName, image.name.split('/').at(-1), ...entrypoint, ...command);
 }
 
-function programOf({ source: { build } }: Peer, folder: FolderFacts): ProgramFacts | undefined {
+function programOf({ source: { build } }: KeptService, folder: FolderFacts): ProgramFacts | undefined {
   if (build === undefined) return undefined;
   const context = posix.relative('.', build.context ?? '.');
   return context === '' ? folder : folder.subfolders.find(({ path }) => path === context);
 }
 
-function buildsScheduler(peer: Peer, folder: FolderFacts): boolean {
-  const program = programOf(peer, folder);
+function buildsScheduler(service: KeptService, folder: FolderFacts): boolean {
+  const program = programOf(service, folder);
   return program !== undefined && hasEmbeddedScheduler(program);
 }
 
-function translateResources({ peer: { source }, note }: ServiceContext): Keys | undefined {
+function translateResources({ service: { source }, note }: ServiceContext): Keys | undefined {
   const { deploy = {} } = source;
   noteOtherKeys(deploy, ['replicas', 'resources'], 'deploy', note);
   const amounts = (kind: string, fallback: Keys): Keys => {

@@ -12,7 +12,7 @@ export type Keys = Record<string, unknown>;
 export type Note = (path: string, message: string) => void;
 
 /** A Compose service that becomes a service, or the database. */
-export interface Peer {
+export interface KeptService {
   readonly composeName: string;
   /** The name in `holdfast.yaml`. */
   readonly name: string;
@@ -23,7 +23,7 @@ export interface Peer {
   /** Its variables, including those of its env files and its image. */
   readonly variables: Readonly<Record<string, string>>;
   /** The main port comes first, and has no name. A worker has none. */
-  readonly ports: readonly PeerPort[];
+  readonly ports: readonly KeptPort[];
   readonly isHttp: boolean;
   readonly files: readonly MountedFile[];
   /** Whether it is a MariaDB or MySQL server. One of them becomes the database. */
@@ -31,7 +31,7 @@ export interface Peer {
   readonly isDatabase: boolean;
 }
 
-export interface PeerPort {
+export interface KeptPort {
   readonly port: number;
   readonly name?: string;
   /** The port on the host. */
@@ -41,18 +41,18 @@ export interface PeerPort {
 }
 
 export interface ServiceContext {
-  readonly peer: Peer;
-  readonly peers: readonly Peer[];
+  readonly service: KeptService;
+  readonly services: readonly KeptService[];
   readonly facts: ComposeFacts;
   /** The application's name. */
   readonly app: string;
-  readonly database: Peer | undefined;
+  readonly database: KeptService | undefined;
   /** The database of that server which Holdfast takes over, as the project names it. */
   readonly databaseName: string | undefined;
   /** The host names of all containers, including those that are left out. */
   readonly allHosts: readonly string[];
   /** The containers whose addresses are rewritten in the service's variables. */
-  readonly rewritten: readonly Peer[];
+  readonly rewritten: readonly KeptService[];
   /** Collects the variables of Holdfast that the service uses. */
   readonly provided: Set<string>;
   readonly secrets: ComposeSecrets;

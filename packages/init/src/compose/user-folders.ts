@@ -1,6 +1,6 @@
 /**
  * Finds the folders inside mounted code that hold users' files. Compose kept those on the host, while an image loses them with each
- * pod. A folder that is taken for one by mistake only stops following the code, so a doubt is decided for the volume. Pure.
+ * pod. An unclear folder becomes a volume, because at worst it then misses later changes to the code. Pure.
  */
 import { posix } from 'node:path';
 import type { ComposeFacts } from './inspect-compose.ts';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isDecided } from '@holdfast/client/operations';
-import type { AppObject, Condition } from '../platform/observe/kinds.ts';
 import { BARE_STATUS } from '@holdfast/engine/testing/sample-observations';
+import type { AppObject, Condition } from '../platform/observe/kinds.ts';
 import { statusOfApp, withPendingOverrides } from './app-status.ts';
 
 interface Seen {
@@ -59,10 +58,9 @@ test('an App without a status is shown too', () => {
     assert.match(statusOfApp(object).waiting[0]?.reason ?? '', /no controller/);
 });
 
-test('a rolled-back release counts as a final failure, although everything active is ready', () => {
+test('a rolled-back release counts as a failure of the whole application, although everything active is ready', () => {
   const status = statusOfApp(app({ conditions: ROLLED_BACK }));
   assert.deepEqual([status.state, status.problem], ['failing', 'web is not ready']);
-  assert.ok(isDecided(status));
 });
 
 test('a requested instance count is awaited until the status shows it', () => {

@@ -2,7 +2,8 @@
 import { defined, UserError, valueAt } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
-import { clusterMismatch, UNREPORTED, type ClusterVersions } from '@holdfast/engine/status';
+import { UNREPORTED } from '@holdfast/engine/status';
+import { clusterMismatch, type ClusterVersions } from '../platform/cluster-mismatch.ts';
 import { isForbidden, isNotFound, RESOURCE_TYPES, type KubeClient, type KubeObject } from '@holdfast/kube';
 import { CONTROLLERS } from '../platform/objects/names.ts';
 import { readUpgradeBlocker } from '../platform/upgrade-blocker.ts';

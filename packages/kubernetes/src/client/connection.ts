@@ -1,11 +1,11 @@
 /** Connects to the cluster that a target names, and finds its App. */
-import { UserError, valueAt } from '@holdfast/base';
+import { UserError } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import { KubeClient } from '@holdfast/kube';
 import { inClusterConnection, kubeconfigConnection, kubeconfigContext } from '@holdfast/kube/config';
 import { locateApp } from '@holdfast/spec';
-import { loadApp, readTexts, readYaml } from '@holdfast/spec/parse';
+import { readAppName } from '@holdfast/spec/parse';
 import { appNames, type AppRef } from './app-access.ts';
 import { MANAGER } from './deploy/field-managers.ts';
 
@@ -62,7 +62,6 @@ export async function findClusterApp(target: Target, cluster?: Cluster): Promise
   return { client, ref: { namespace, name } };
 }
 
-/** Reads only the `name` key, so that a file with other errors still identifies its App. */
 async function nameInFile({ app, cwd, values = [] }: Target): Promise<string | undefined> {
   const file = await locateApp(app, cwd).then(
     (location) => location.file,
@@ -71,12 +70,7 @@ async function nameInFile({ app, cwd, values = [] }: Target): Promise<string | u
       throw error;
     },
   );
-  if (file === undefined) return undefined;
-  const texts = await readTexts([file, ...values], cwd);
-  const name = texts
-    .map(({ text }) => valueAt(readYaml(text).data, 'name'))
-    .findLast((found) => found !== undefined);
-  return typeof name === 'string' ? name : (await loadApp(file, cwd, values)).app.name;
+  return file === undefined ? undefined : readAppName(file, cwd, values);
 }
 
 async function onlyName(client: KubeClient, namespace: string): Promise<string> {

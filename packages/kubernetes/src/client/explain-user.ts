@@ -1,6 +1,7 @@
 /** Answers `explain` on a cluster, from the published owner table and the routers' sticky sessions. */
 import { forwardedFetch, isForbidden, parseObject, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
-import { decodeStoredText, HISTORY_KEY, instanceState, pinState, TABLE_KEY } from '@holdfast/router/plan';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../platform/routers/published-structure.ts';
+import { instanceState, pinState } from '../platform/routers/router-state.ts';
 import {
   explainKey,
   ownerOfSlot,

@@ -1,6 +1,6 @@
 /** Queries the routers' state API through the API server, because the user's machine cannot reach pods. */
 import { apiError, forwardedFetch, proxiedFetch, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
-import { TOKEN_HEADER } from '@holdfast/router/plan';
+import { TOKEN_HEADER } from '../platform/routers/router-state.ts';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import { conditionOf, type Secret } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { RuntimeSocket } from '@holdfast/base/haproxy';
-import { routerState, TOKEN_HEADER, type RouterState } from '@holdfast/router/plan';
+import { routerState, TOKEN_HEADER, type RouterState } from '../../src/platform/routers/router-state.ts';
 import { HaproxyRouter } from '@holdfast/router/runtime';
 import { runRouter } from '../../src/daemon/router/run-router.ts';
 import { APP, type FakeApi } from './fake-api.ts';

@@ -6,7 +6,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { TOKEN_HEADER } from '@holdfast/router/plan';
+import { TOKEN_HEADER } from '../../src/platform/routers/router-state.ts';
 import { serveDrain } from '../../src/daemon/drain/drain-server.ts';
 import { eventually, HOST } from '@holdfast/router/testing/haproxy';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';

@@ -1,6 +1,6 @@
 /** Watches on a fake Kubernetes API, which is a map that the tests fill. */
 import type { EndpointSlice, KubeObject } from '@holdfast/kube';
-import type { PublishedStructure } from '@holdfast/router/plan';
+import type { PublishedStructure } from '../../src/platform/routers/published-structure.ts';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { encodeTable } from '@holdfast/router/testing';
 import type { WatchSelector, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';

@@ -1,5 +1,5 @@
 /** A test application with the stateful service `login` and the stateless service `web`, for up to two routers. */
-import type { PublishedStructure } from '@holdfast/router/plan';
+import type { PublishedStructure } from '../../src/platform/routers/published-structure.ts';
 import { equallyWeighted, type OwnerTable } from '@holdfast/router/tables';
 import { steadyTable } from '@holdfast/router/testing';
 import { TestInstance } from '@holdfast/router/testing/haproxy';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { valueAt } from '@holdfast/base';
-import { decodeStructure } from '@holdfast/router/plan';
+import { decodeStructure } from '../../src/platform/routers/published-structure.ts';
 import { inSoak } from '@holdfast/testing/soak';
 import { disturb, disturbance } from './disturbance.ts';
 import { APP, Simulation, specOf } from './simulation.ts';

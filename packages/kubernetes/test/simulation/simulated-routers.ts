@@ -1,6 +1,7 @@
 /** The routers of a simulated cluster. On each tick they pick up what was published and ready before it. */
 import type { VersionProbes } from '@holdfast/engine/platform';
-import { decodeStructure, type RouterState } from '@holdfast/router/plan';
+import { decodeStructure } from '../../src/platform/routers/published-structure.ts';
+import type { RouterState } from '../../src/platform/routers/router-state.ts';
 import type { ConnectRouters } from '../../src/platform/routers/router-states.ts';
 import { SERVICE_LABEL } from '../../src/platform/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/observe/kinds.ts';

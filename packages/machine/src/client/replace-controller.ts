@@ -7,7 +7,7 @@ import { OperationError, pollUntil, sleep, UserError } from '@holdfast/base';
 import { lockFile } from '@holdfast/base/files';
 import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
-import type { ControllerMismatch } from '@holdfast/engine/status';
+import type { ControllerMismatch } from '../platform/controller-mismatch.ts';
 import { MIGRATIONS } from '../platform/database/migration-command.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { holderOf, type StartedProcess } from '../platform/state/lock-holder.ts';

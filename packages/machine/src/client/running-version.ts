@@ -1,7 +1,7 @@
 /** Compares the controller that runs on this machine with this CLI. */
 import { ownBuild } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
-import { controllerMismatch, type ControllerMismatch } from '@holdfast/engine/status';
+import { controllerMismatch, type ControllerMismatch } from '../platform/controller-mismatch.ts';
 import { controlSocket, type StateFolder } from '../platform/state/state-folder.ts';
 import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts';
 

@@ -1,16 +1,7 @@
 /** The events of the last hour on a machine, derived from successive statuses. Pure. */
 import { withoutQuotes } from '@holdfast/base/text';
 import { HISTORY_SPAN, type Status, type TimelineEvent } from '@holdfast/engine/status';
-import {
-  crashes,
-  failedMigrations,
-  primaryChanges,
-  scalings,
-  serversDown,
-  sessionLosses,
-  type Change,
-  type LastPrimary,
-} from '@holdfast/engine/watchers';
+import { statusChanges, sessionLosses, type Change, type LastPrimary } from '@holdfast/engine/watchers';
 
 /** Bounds the memory while many instances are in a crash loop. The oldest crashes go first. */
 const MAX_EVENTS = 500;
@@ -39,15 +30,16 @@ export class Timeline {
   observe(at: number, snapshot: Snapshot): boolean {
     const { status } = snapshot;
     const last = this.#last ?? snapshot;
+    const found = statusChanges(this.#last?.status ?? {}, status, this.#primary);
     const changes = [
       ...this.#migrations(status),
-      ...failedMigrations(this.#last?.status.migrations, status.migrations),
+      ...found.failedMigrations,
       ...this.#releases(last, snapshot),
       ...canarySteps(last.status, status),
-      ...scalings(last.status.services, status.services),
-      ...serversDown(last.status.database, status.database),
-      ...primaryChanges(this.#primary, status.database),
-      ...crashes(last.status.services, status.services),
+      ...found.scalings,
+      ...found.serversDown,
+      ...found.primaryChanges,
+      ...found.crashes,
       ...sessionLosses(last.status.services, status.services),
       ...replicatedLosses(last.status, status),
     ];

@@ -39,11 +39,11 @@ export function bestBackupOwners(
   const owning = [...held.keys()]
     .filter((owner) => held[owner]?.some((count) => count > 0))
     .toSorted((a, b) => ((members[a]?.id ?? '') < (members[b]?.id ?? '') ? -1 : 1));
-  owning.forEach((owner, turn) => {
+  owning.forEach((owner, position) => {
     const others = apartFrom(owner, candidates, places);
     if (others.length === 0) return;
     // The candidate whose share is rounded up rotates from owner to owner, so that the totals stay even.
-    const first = turn % others.length;
+    const first = position % others.length;
     const takers = [...others.slice(first), ...others.slice(0, first)];
     quotas[owner] = { takers, room: roomOf(held[owner] ?? [], takers) };
   });

@@ -96,7 +96,7 @@ function rebalance(view: HandoffView): HandoffChange | undefined {
   return due ?? (awaitsFormats(view) ? undefined : moveReplicas(view, 'anybody'));
 }
 
-/** The places of a canary's replicas depend on the session formats, which a new controller first has to ask for. */
+/** Where a canary's replicas may go depends on the instances' session formats, which a new controller has yet to poll. */
 function awaitsFormats({ situation, able, participants }: HandoffView): boolean {
   return situation.boundary !== undefined && able.some((place) => participants[place]?.epoch === 0);
 }
@@ -127,7 +127,7 @@ function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
   const { canary = [], stable = [] } = Object.groupBy(able, (place) =>
     participants[place]?.isNewVersion ? 'canary' : 'stable',
   );
-  // Without an old instance that can take them, sessions are better on the new version than lost.
+  // If no old instance can take the sessions, they move to the new version instead of being lost.
   const move =
     boundary === undefined || stable.length === 0
       ? chooseMove(draft, evenShares(draft, able), { givers, postponed })

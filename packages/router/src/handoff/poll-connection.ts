@@ -38,7 +38,8 @@ export class PollConnection {
    */
   get(): Promise<string | undefined> {
     if (this.#skips-- > 0) return Promise.resolve(undefined);
-    const { socket, timer } = (this.#open ??= this.#connect());
+    this.#open ??= this.#connect();
+    const { socket, timer } = this.#open;
     this.#response = Promise.withResolvers();
     timer.refresh();
     socket.write(this.#request, 'latin1');
@@ -59,7 +60,8 @@ export class PollConnection {
   }
 
   #read(bytes: number): boolean {
-    const text = (this.#received += readBuffer.toString('latin1', 0, bytes));
+    this.#received += readBuffer.toString('latin1', 0, bytes);
+    const text = this.#received;
     const body = this.#response === undefined || text.length > MOST_BYTES ? NOT_PLAIN : plainBody(text);
     if (body === NOT_PLAIN) {
       this.#skips = SKIPS;

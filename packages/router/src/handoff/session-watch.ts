@@ -44,8 +44,7 @@ export interface PollResult {
 /** How long a poll waits for responses, in ms. A later response counts for the next poll. */
 const RESPONSE_WAIT_MS = 200;
 /**
- * The most that the time between two polls counts for, in ms. An unresponsive instance has therefore missed several
- * polls.
+ * A longer gap between two polls counts as only this many ms, so an instance must miss several polls to be unresponsive.
  */
 const COUNTED_MS = 1_000;
 /** The pause between polls while a response is missing, in ms. */
@@ -71,7 +70,7 @@ interface PollState {
   isRefused: boolean;
   /** Since when it has counted as unresponsive. */
   silentSince: number | undefined;
-  asking: Promise<void> | undefined;
+  pendingPoll: Promise<void> | undefined;
   poller?: { readonly url: string; readonly token: string; readonly poll: () => Promise<ParticipantState> };
 }
 
@@ -96,9 +95,9 @@ export class SessionWatch {
 
   /** When the next poll is due, in ms from now. A longer pause would not count in full, and a hang would be noticed late. */
   get pause(): number {
-    const isInDoubt = ({ respondedAt, silentSince }: PollState): boolean =>
+    const missesResponse = ({ respondedAt, silentSince }: PollState): boolean =>
       respondedAt < this.#polledMs && silentSince === undefined;
-    return [...this.#states.values()].some(isInDoubt) ? RETRY_MS : untilTick(COUNTED_MS, this.#now());
+    return [...this.#states.values()].some(missesResponse) ? RETRY_MS : untilTick(COUNTED_MS, this.#now());
   }
 
   /** Polls all instances and returns the result for each, by id. */
@@ -112,7 +111,8 @@ export class SessionWatch {
     const asked = instances.map((instance) => {
       const state = this.#stateOf(instance);
       excuse(state, instance.starved ?? 0, passed);
-      return (state.asking ??= this.#pollOne(state, instance));
+      state.pendingPoll ??= this.#pollOne(state, instance);
+      return state.pendingPoll;
     });
     // Aborting a sleep would create two errors with their stack traces in every poll.
     const { promise: late, resolve } = Promise.withResolvers<void>();
@@ -171,7 +171,7 @@ export class SessionWatch {
       // The failure itself needs no record, because `respondedAt` does not advance.
       state.isRefused = isConnectionRefused(error);
     } finally {
-      state.asking = undefined;
+      state.pendingPoll = undefined;
     }
   }
 
@@ -199,7 +199,7 @@ function newPollState(
     behind: undefined,
     isRefused: false,
     silentSince: undefined,
-    asking: undefined,
+    pendingPoll: undefined,
   };
 }
 

@@ -3,7 +3,7 @@ import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { readIfThere } from '@holdfast/base/files';
-import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from '@holdfast/sessions/protocol';
+import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from './config/percent-decoding.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { haproxyConfig } from './config/haproxy-config.ts';
 import { isRouteMapFile, routeMap, type RouteMap } from './config/route-map.ts';

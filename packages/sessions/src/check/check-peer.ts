@@ -139,7 +139,9 @@ export class CheckPeer implements AsyncDisposable {
         return;
       case 'complete':
         for (const slot of entry.slots)
-          this.#begun(slot, entry.term, refused, (copied) => (copied.isComplete = true));
+          this.#begun(slot, entry.term, refused, (copied) => {
+            copied.isComplete = true;
+          });
         return;
       case 'deleted':
         return this.#begun(entry.slot, entry.term, refused, ({ sessions }) => sessions.delete(entry.key));

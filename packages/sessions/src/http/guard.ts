@@ -82,7 +82,10 @@ export class RequestGuard {
     run: (user: string | undefined) => unknown,
   ): void {
     const user = requestKey(this.#options.key, request);
-    if (user === undefined) return void run(undefined);
+    if (user === undefined) {
+      run(undefined);
+      return;
+    }
     this.#lastAt = now();
     if (user === 'invalid') return respondWithText(response, 400, 'The name of the user is not UTF-8.');
     const way = this.#way(user, request);

@@ -33,7 +33,8 @@ export class TableEncodings {
   }
 
   get whole(): string {
-    return (this.#whole ??= JSON.stringify(encodeHandoffTable(this.#table)));
+    this.#whole ??= JSON.stringify(encodeHandoffTable(this.#table));
+    return this.#whole;
   }
 
   /** The recent changes, or undefined if they would not be smaller than the full table. */

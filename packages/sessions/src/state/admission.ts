@@ -15,7 +15,7 @@ export interface RunningRequest {
   readonly ownership: number;
 }
 
-/** The write tickets that were resolved since the last call of `takeNews`. */
+/** The write tickets that were resolved since the last call of `takeResolvedTickets`. */
 export interface ResolvedTickets {
   /** The tickets of acknowledged writes. */
   readonly settled: readonly number[];

@@ -95,7 +95,7 @@ export class Handoffs {
     };
   }
 
-  /** A pre-copy lacks later writes, so no table makes it count. Only an import can. */
+  /** A pre-copy lacks later writes, so its sessions are used only after an import has completed it. */
   takePreCopy({ epoch, slots, sessions, preCopy: id }: SessionImport, now: number): void {
     const bySlot = arrivedBySlot(sessions, now);
     for (const slot of slots) this.#preCopies.set(slot, { id, epoch, sessions: bySlot.get(slot) });

@@ -80,7 +80,12 @@ function complete(state: SlotState, tally: Tally): boolean {
 
 function change(state: SlotState, apply: (sessions: Sessions) => void): boolean {
   if (state.staging === undefined && !state.isCopied) return false;
-  apply(state.staging ?? (state.sessions ??= new Map()));
+  if (state.staging === undefined) {
+    state.sessions ??= new Map();
+    apply(state.sessions);
+  } else {
+    apply(state.staging);
+  }
   return true;
 }
 

@@ -126,9 +126,9 @@ test('a write settles its ticket when the backup owner has it, and reads wait fo
   assert.ok(write(a, 'ann', '1', 7));
   assert.ok(a.await(0, 'ann', 8));
   assert.ok(!a.await(0, 'bob', 9));
-  assert.deepEqual(a.takeNews(), { settled: [], lost: [] });
+  assert.deepEqual(a.takeResolvedTickets(), { settled: [], lost: [] });
   copyAll(a, b, 1);
-  assert.deepEqual(a.takeNews(), { settled: [7, 8], lost: [] });
+  assert.deepEqual(a.takeResolvedTickets(), { settled: [7, 8], lost: [] });
 });
 
 test('a write while a copy is in flight waits for the next one', () => {
@@ -137,9 +137,9 @@ test('a write while a copy is in flight waits for the next one', () => {
   const copy = copyOf(a, 'b1', 1);
   write(a, 'ann', '2', 2);
   a.copyAnswered('b1', copy.sequence, { answer: b.takeCopy(copy, 1), now: 1 });
-  assert.deepEqual(a.takeNews().settled, [1]);
+  assert.deepEqual(a.takeResolvedTickets().settled, [1]);
   copyAll(a, b, 2);
-  assert.deepEqual(a.takeNews().settled, [2]);
+  assert.deepEqual(a.takeResolvedTickets().settled, [2]);
 });
 
 test('a copy that came late changes nothing', () => {
@@ -203,7 +203,7 @@ test('a copy that a backup owner with a newer table rejected is resent as soon a
     assert.equal(a.nextCopyAt('b1', 1) > 1, !isTableFirst);
     a.tell(newer, 1);
     copyAll(a, b, 1);
-    assert.deepEqual(a.takeNews().settled, [1]);
+    assert.deepEqual(a.takeResolvedTickets().settled, [1]);
   }
 });
 
@@ -243,8 +243,8 @@ test('after a takeover, an unacknowledged write is readable only once the new ba
   const whole = copyOf(b, 'a1', 3);
   a.tell(table({ epoch: 2, seat: 'ba', since: [1, 1] }), 3);
   b.copyAnswered('a1', whole.sequence, { answer: a.takeCopy(whole, 3), now: 3 });
-  assert.deepEqual(b.takeNews().settled, [5]);
-  assert.deepEqual(a.takeNews().lost, [1]);
+  assert.deepEqual(b.takeResolvedTickets().settled, [5]);
+  assert.deepEqual(a.takeResolvedTickets().lost, [1]);
 });
 
 test('a frozen slot lets running requests finish, and admits no new ones', () => {
@@ -298,21 +298,21 @@ test('a backup owner that imported a slot needs no full copy', () => {
     ['session'],
   );
   a.copyAnswered('c1', copy.sequence, { answer: c.takeCopy(copy, 2), now: 2 });
-  assert.deepEqual(a.takeNews().settled, [1]);
+  assert.deepEqual(a.takeResolvedTickets().settled, [1]);
 });
 
 test('losing a slot resolves its waiting writes as lost', () => {
   const [a] = pair();
   write(a, 'ann', '1', 4);
   a.tell(table({ epoch: 2, seat: 'bc', since: [1, 2] }), 1);
-  assert.deepEqual(a.takeNews(), { settled: [], lost: [4] });
+  assert.deepEqual(a.takeResolvedTickets(), { settled: [], lost: [4] });
 });
 
 test('writes that wait for a backup owner that is taken out are acknowledged', () => {
   const [a] = pair();
   write(a, 'ann', '1', 4);
   a.tell(table({ epoch: 2, seat: 'a-', since: [1, 0] }), 1);
-  assert.deepEqual(a.takeNews(), { settled: [4], lost: [] });
+  assert.deepEqual(a.takeResolvedTickets(), { settled: [4], lost: [] });
   assert.equal(a.admit(0, LEASE_MS * 2).to, 'run', 'it has nobody to ask');
 });
 

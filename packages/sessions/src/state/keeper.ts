@@ -1,7 +1,7 @@
 /**
  * The state machine of docs/internals/session-handoff-protocol.md for one instance, without network, timers or clock. Times are arguments,
  * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
- * `takeNews`.
+ * `takeResolvedTickets`.
  */
 import { assignmentOf, NOBODY, type HandoffTable, type Member } from '../protocol/handoff-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
@@ -67,11 +67,11 @@ export class SessionKeeper {
     return this.#table;
   }
 
-  takeNews(): ResolvedTickets {
-    const news = { settled: this.#settled, lost: this.#lost };
+  takeResolvedTickets(): ResolvedTickets {
+    const resolved = { settled: this.#settled, lost: this.#lost };
     this.#settled = [];
     this.#lost = [];
-    return news;
+    return resolved;
   }
 
   /** Applies a table. Returns false if a newer one is known. */
@@ -297,12 +297,13 @@ export class SessionKeeper {
     const seat = assignmentOf(table, slot);
     const held = this.#slots[slot];
     this.#tally.count(held, -1);
+    this.#ownerships += 1;
     const { state, settled, lost } = applySlotChange(held, {
       slot,
       self: this.#self.incarnation,
       seat,
       imported: this.#handoffs.importedFor(slot, seat),
-      ownership: (this.#ownerships += 1),
+      ownership: this.#ownerships,
       servesFrom,
     });
     for (const ticket of settled) this.#settled.push(ticket);

@@ -18,7 +18,7 @@ import { HEARTBEAT_MS, RETRY_MS, LEASE_MS } from '../timing.ts';
 const COPY_CHARACTERS = 2 * 1024 * 1024;
 /** A slot without sessions counts as this many, for the work that it causes. */
 const EMPTY_SLOT_CHARACTERS = 32;
-/** A use is replicated when the last replicated one is older than this fraction of the idle time. */
+/** A session's time of last use is replicated once the backup owner's is older than this fraction of the idle time. */
 export const USE_SHARE = 1 / 8;
 
 /** One slot's share of a copy in flight. */
@@ -43,7 +43,7 @@ interface Peer {
   readonly due: SlotSet;
   /** The slots that only need a full copy under their new term. */
   readonly backlog: SlotSet;
-  underWay: CopyInFlight | undefined;
+  inFlight: CopyInFlight | undefined;
   /** The highest term of the slots that it has backed up. The owner needs a lease that covers it. */
   term: number;
   lastSentAt: number;
@@ -87,7 +87,7 @@ export class OutgoingCopies {
       this.#peers.set(second, {
         due: new SlotSet(),
         backlog: new SlotSet(),
-        underWay: undefined,
+        inFlight: undefined,
         term: 0,
         lastSentAt: -Infinity,
         notBefore: -Infinity,
@@ -112,7 +112,7 @@ export class OutgoingCopies {
   /** Returns when the next copy for this backup owner is due, in ms, or Infinity while one is in flight. */
   nextAt(to: string, now: number): number {
     const peer = this.#peers.get(to);
-    if (peer === undefined || peer.underWay !== undefined) return Infinity;
+    if (peer === undefined || peer.inFlight !== undefined) return Infinity;
     const isDue = peer.due.size > 0 || (peer.backlog.size > 0 && knowsTerms(peer));
     const interval = knowsTerms(peer) ? HEARTBEAT_MS : RETRY_MS;
     return Math.max(peer.notBefore, now, isDue ? now : peer.lastSentAt + interval);
@@ -121,9 +121,9 @@ export class OutgoingCopies {
   /** Counts the sessions with changes that a backup owner does not have. */
   pending(): number {
     const slots = new Set<number>();
-    for (const { due, underWay } of this.#peers.values()) {
+    for (const { due, inFlight } of this.#peers.values()) {
       for (const slot of due) slots.add(slot);
-      for (const { state } of underWay?.parts ?? []) slots.add(state.slot);
+      for (const { state } of inFlight?.parts ?? []) slots.add(state.slot);
     }
     let count = 0;
     for (const slot of slots) count += this.#stateOf(slot)?.pending?.size ?? 0;
@@ -140,7 +140,7 @@ export class OutgoingCopies {
     ];
     this.#sequence += 1;
     const sequence = this.#sequence;
-    peer.underWay = { sequence, epoch, sentAt: now, parts };
+    peer.inFlight = { sequence, epoch, sentAt: now, parts };
     peer.lastSentAt = now;
     return { from: this.#self, sequence, epoch, entries: entriesOf(parts, now) };
   }
@@ -182,20 +182,20 @@ export class OutgoingCopies {
   /** Handles the response to a copy, or its failure if `answer` is undefined. */
   answered(from: string, sequence: number, known: ReceivedResponse): CopyOutcome {
     const peer = this.#peers.get(from);
-    const underWay = peer?.underWay;
-    if (peer === undefined || underWay?.sequence !== sequence) return { settled: [], gap: undefined };
-    peer.underWay = undefined;
+    const inFlight = peer?.inFlight;
+    if (peer === undefined || inFlight?.sequence !== sequence) return { settled: [], gap: undefined };
+    peer.inFlight = undefined;
     const { answer, epoch, now } = known;
     if (answer === undefined) {
       peer.notBefore = now + RETRY_MS;
-      for (const part of underWay.parts) this.#again(part);
+      for (const part of inFlight.parts) this.#again(part);
       return { settled: [], gap: undefined };
     }
     // A peer with a newer table grants no lease, because its promise may cover other slots than this owner assumes.
-    if (answer.epoch <= epoch) peer.lease = { epoch: answer.epoch, until: underWay.sentAt + LEASE_MS };
+    if (answer.epoch <= epoch) peer.lease = { epoch: answer.epoch, until: inFlight.sentAt + LEASE_MS };
     // The pause delays every write to this peer, and is pointless if a newer table has arrived since the copy was made.
-    if (answer.refused.size > 0 && underWay.epoch === epoch) peer.notBefore = now + RETRY_MS;
-    const settled = underWay.parts.flatMap((part) => this.#settle(part, answer));
+    if (answer.refused.size > 0 && inFlight.epoch === epoch) peer.notBefore = now + RETRY_MS;
+    const settled = inFlight.parts.flatMap((part) => this.#settle(part, answer));
     return { settled, gap: gapBetween(epoch, answer.epoch) };
   }
 
@@ -246,7 +246,7 @@ export interface ReceivedResponse {
   readonly now: number;
 }
 
-/** Until the backup owner has responded under the newest terms, it might refuse the backlog, and users wait for that response. */
+/** The backlog waits until the backup owner has responded under the newest terms: it might refuse it, and users wait for that response. */
 function knowsTerms({ lease, term }: Peer): boolean {
   return lease.epoch >= term;
 }

@@ -53,7 +53,8 @@ export class OwnedSessions {
   write(state: SlotState, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
     this.#leave(state, key);
     if (text !== undefined) {
-      (state.sessions ??= new Map()).set(key, { text, formatVersion, used: now, replicatedUse: now });
+      state.sessions ??= new Map();
+      state.sessions.set(key, { text, formatVersion, used: now, replicatedUse: now });
       this.#parts.tally.countSession(formatVersion, 1);
     }
     if (state.second === undefined) return false;

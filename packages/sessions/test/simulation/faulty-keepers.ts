@@ -40,8 +40,8 @@ class AcknowledgesEarly extends SessionKeeper {
     return waits;
   }
 
-  override takeNews(): ResolvedTickets {
-    const { settled, lost } = super.takeNews();
+  override takeResolvedTickets(): ResolvedTickets {
+    const { settled, lost } = super.takeResolvedTickets();
     const early = this.#early;
     this.#early = [];
     return { settled: [...early, ...settled], lost };

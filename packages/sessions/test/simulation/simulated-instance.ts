@@ -214,7 +214,7 @@ export class SimulatedInstance {
     this.#waiting = [];
     for (const attempt of waiting) if (!attempt()) this.#waiting.push(attempt);
     for (const peer of this.keeper.peers()) this.#copy(peer);
-    const { settled, lost } = this.keeper.takeNews();
+    const { settled, lost } = this.keeper.takeResolvedTickets();
     for (const ticket of settled) this.#end(ticket, true);
     for (const ticket of lost) this.#end(ticket, false);
   }

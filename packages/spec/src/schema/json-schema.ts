@@ -16,7 +16,8 @@ let builtSchema: object | undefined;
 
 /** Returns the keys that the map at `path` allows, or none if the user chooses its keys. */
 export function knownKeys(path: readonly string[]): readonly string[] {
-  return keysIn((builtSchema ??= appJsonSchema()), path);
+  builtSchema ??= appJsonSchema();
+  return keysIn(builtSchema, path);
 }
 
 /** Like `knownKeys`, for any JSON Schema. */

@@ -28,7 +28,7 @@ export type AppDraft = NonNullable<Draft<AppSpec>>;
 export type ServiceDraft = NonNullable<Draft<ServiceSpec>>;
 
 export function draftOf(data: unknown): AppDraft {
-  return (conform(data, appFileSchema) ?? {}) as AppDraft;
+  return conform(data, appFileSchema) ?? {};
 }
 
 /** Returns each service with its name. One that is not a map counts as empty. */

@@ -1,5 +1,5 @@
 /** One virtual user: their cookies and kept values, and the serialisation of their requests. It does no I/O. */
-import { isRouterCookie } from '@holdfast/sessions/protocol';
+import { isRouterCookie } from '@holdfast/router/config';
 import {
   cookieAt,
   filled,

@@ -1,15 +1,7 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
-import * as z from 'zod';
 import { entriesOf, keysOf, valueAt } from '@holdfast/base';
 import { nearestName } from '@holdfast/base/text';
-import {
-  parseFile,
-  schemaFindings,
-  type FileKind,
-  type Validated,
-  type ValidationFinding,
-} from '@holdfast/spec/parse';
-import { keysIn } from '@holdfast/spec/schema';
+import { parseWithSchema, type ValidationFinding } from '@holdfast/spec/schema';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import {
@@ -41,34 +33,18 @@ interface Names {
  * @throws FileError with every problem, in file order
  */
 export function parseScenario(text: string, file: string): Scenario {
-  return parseFile(text, file, (data) => judge(data, file));
-}
-
-function kindOf(data: unknown): FileKind {
-  return {
-    knownKeys: (path) =>
-      path.at(-2) === 'keep'
-        ? Object.keys(keepPlaces)
-        : keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
-
-    mayBeSecret: (path) => path.some((key) => SECRET_KEYS.has(key)) || hasQuery(valueAt(data, ...path)),
-  };
+  return parseWithSchema(text, file, {
+    schema: scenarioSchema,
+    knownKeys: (path) => (path.at(-2) === 'keep' ? Object.keys(keepPlaces) : undefined),
+    mayBeSecret: (path, data) => path.some((key) => SECRET_KEYS.has(key)) || hasQuery(valueAt(data, ...path)),
+    checkData: unknownPlaceholders,
+    convert: (content) => toScenario(content, file),
+    checkValue: stuckSteps,
+  });
 }
 
 function hasQuery(value: unknown): boolean {
   return typeof value === 'string' && value.includes('?');
-}
-
-function judge(data: unknown, file: string): Validated<Scenario> {
-  const result = scenarioSchema.safeParse(data);
-  const findings = [
-    ...(result.success ? [] : schemaFindings(result.error.issues, data, kindOf(data))),
-    ...unknownPlaceholders(data),
-  ];
-  if (!result.success || findings.length > 0) return { findings };
-  const value = toScenario(result.data, file);
-  const stuck = stuckSteps(value);
-  return stuck.length === 0 ? { value, findings } : { findings: stuck };
 }
 
 function toScenario({ users, headers, start, steps, end, target }: ScenarioFile, source: string): Scenario {

@@ -55,8 +55,10 @@ async function requireAccepted(response: http.IncomingMessage): Promise<void> {
 async function shortReply(response: http.IncomingMessage): Promise<string> {
   let reply = '';
   try {
-    for await (const text of addAbortSignal(AbortSignal.timeout(REPLY.ms), response).setEncoding('latin1'))
-      if ((reply += String(text)).length > REPLY.bytes) return '';
+    for await (const text of addAbortSignal(AbortSignal.timeout(REPLY.ms), response).setEncoding('latin1')) {
+      reply += String(text);
+      if (reply.length > REPLY.bytes) return '';
+    }
     return reply;
   } catch {
     return '';

@@ -76,7 +76,7 @@ export function nextIncidents(
   const over = followed.filter(
     ({ goneAt = now, isRelapse }) => now - goneAt >= QUIET[isRelapse ? 'again' : 'first'],
   );
-  const unknown = concerns.causes.filter((concern) => isNews(concern, followed, now));
+  const unknown = concerns.causes.filter((concern) => needsNotification(concern, followed, now));
   const suspected = nextSuspicions(before.suspected, unknown, now);
   const begun = unknown.flatMap(({ key, problem, symptoms, occurrence }): OpenIncident[] => {
     const { progress = 0, since = now } = suspected.find((one) => one.key === key) ?? {};
@@ -104,8 +104,12 @@ export function isWell({ open }: Incidents, { causes }: Concerns): boolean {
   );
 }
 
-/** An open incident is told again only if it becomes an outage, or another primary fails. */
-function isNews({ key, problem, occurrence }: Concern, open: readonly OpenIncident[], now: number): boolean {
+/** An open incident is reported again only if it becomes an outage, or another primary fails. */
+function needsNotification(
+  { key, problem, occurrence }: Concern,
+  open: readonly OpenIncident[],
+  now: number,
+): boolean {
   const own = open.find((one) => one.key === key);
   if (own !== undefined && occurrence !== undefined) return occurrence !== own.occurrence;
   if (own !== undefined) return problem.effect !== undefined && own.problem.effect === undefined;

@@ -87,7 +87,7 @@ export class Notifier {
 
   /** Ignores the facts while it still works on earlier ones. It does not throw, and callers need not wait for it. */
   observe(facts: NotifyFacts): Promise<void> {
-    return (this.#work ??= this.#handle(facts)
+    this.#work ??= this.#handle(facts)
       .catch((error: unknown) => {
         // The stored state counts, whoever has written it.
         this.#state = undefined;
@@ -95,13 +95,17 @@ export class Notifier {
         if (problem !== this.#storeProblem) this.#deps.log(problem, 'warn');
         this.#storeProblem = problem;
       })
-      .finally(() => (this.#work = undefined)));
+      .finally(() => {
+        this.#work = undefined;
+      });
+    return this.#work;
   }
 
   async #handle(facts: NotifyFacts): Promise<void> {
     const { status, settings, isCopy, test } = facts;
     const concerns = concernsOf(status);
-    const before = (this.#state ??= await this.#load());
+    this.#state ??= await this.#load();
+    const before = this.#state;
     let state = await this.#save(
       isCopy ? { ...EMPTY, test: before.test } : nextState(before, concerns, facts, this.#deps.now()),
     );

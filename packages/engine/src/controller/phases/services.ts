@@ -83,7 +83,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
   };
 }
 
-/** A worker cannot be tried on some users, and its old code may be gone afterwards. So it waits, unless a service needs it. */
+/** A worker has no canary, and its old code may be gone after an update. So it is updated after the verdict, unless a service needs it. */
 function isReplacedLast({ name, isWorker }: Service, { desired }: PhaseInput): boolean {
   const isNeeded = desired.active?.app.services.some(({ dependsOn }) => dependsOn?.includes(name)) === true;
   return isWorker === true && !isNeeded && awaitsVerdict(servingOf(desired));
@@ -107,7 +107,7 @@ function planRevision(
   const steps = due.filter(
     (step) => step.kind !== 'start-instance' || !(hold || startsLostCode(step, input)),
   );
-  // After a rollback the other version's instances only leave, and nothing has to start for them.
+  // After a rollback, the instances of the refused version are drained without being replaced.
   const current = own.filter((one) => one.template === template).length;
   const isHeld = steps.length < due.length || current < Math.min(own.length, rollout.count);
   return {

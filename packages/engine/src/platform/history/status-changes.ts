@@ -10,8 +10,32 @@ export type Change = Omit<TimelineEvent, 'at'>;
 
 type Services = readonly ServiceStatus[];
 
+/** What has happened between two statuses. Each platform orders and stores these in its own way. */
+export interface StatusChanges {
+  readonly scalings: readonly Change[];
+  readonly crashes: readonly Change[];
+  readonly failedMigrations: readonly Change[];
+  readonly serversDown: readonly Change[];
+  readonly primaryChanges: readonly Change[];
+}
+
+/** Compares two statuses, and updates `lastPrimary`. */
+export function statusChanges(
+  before: Partial<Status>,
+  now: Partial<Status>,
+  lastPrimary: LastPrimary,
+): StatusChanges {
+  return {
+    scalings: scalings(before.services ?? [], now.services ?? []),
+    crashes: crashes(before.services ?? [], now.services ?? []),
+    failedMigrations: failedMigrations(before.migrations, now.migrations),
+    serversDown: serversDown(before.database, now.database),
+    primaryChanges: primaryChanges(lastPrimary, now.database),
+  };
+}
+
 /** Reports each service whose desired number of instances has changed. */
-export function scalings(before: Services, now: Services): Change[] {
+function scalings(before: Services, now: Services): Change[] {
   const counts = new Map(before.map(({ name, wanted }) => [name, wanted]));
   return now.flatMap(({ name, wanted }): Change[] => {
     const was = counts.get(name) ?? wanted;
@@ -21,7 +45,7 @@ export function scalings(before: Services, now: Services): Change[] {
 }
 
 /** Reports each instance that has exited without being told to. */
-export function crashes(before: Services, now: Services): Change[] {
+function crashes(before: Services, now: Services): Change[] {
   const known = new Map(before.flatMap(({ instances }) => instances).map((one) => [one.id, one]));
   return now
     .flatMap(({ instances }) => instances)
@@ -52,7 +76,7 @@ function hasExited(was: InstanceStatus, now: InstanceStatus): boolean {
 type Migrations = Status['migrations'] | undefined;
 
 /** Reports each new failure of the migrations or of their contract. */
-export function failedMigrations(before: Migrations, now: Migrations): Change[] {
+function failedMigrations(before: Migrations, now: Migrations): Change[] {
   const known = failuresOf(before);
   return failuresOf(now)
     .filter((text) => !known.includes(text))
@@ -82,7 +106,7 @@ export interface LastPrimary {
 }
 
 /** Reports a failover or a switchover, and updates `last`. */
-export function primaryChanges(last: LastPrimary, database: Status['database'] | undefined): Change[] {
+function primaryChanges(last: LastPrimary, database: Status['database'] | undefined): Change[] {
   const before = { ...last };
   const now = primaryOf(database);
   if (database === undefined || now === undefined) return [];
@@ -107,11 +131,8 @@ function isPlanned({ warnings = [] }: MemberStatus, { problem = '' }: MemberStat
   return warnings.includes(AWAITS_RESTART) || problem.includes(' is terminating');
 }
 
-/** Reports each database server that has stopped serving, unless it was its turn in a rolling restart or its pod was deleted. */
-export function serversDown(
-  before: Status['database'] | undefined,
-  now: Status['database'] | undefined,
-): Change[] {
+/** Reports each database server that has stopped serving, unless a rolling restart stopped it or its pod was deleted. */
+function serversDown(before: Status['database'] | undefined, now: Status['database'] | undefined): Change[] {
   return (now?.members ?? []).flatMap((member): Change[] => {
     const { id, state, problem } = member;
     const was = before?.members?.find((one) => one.id === id);

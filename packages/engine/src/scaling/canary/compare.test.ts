@@ -110,18 +110,19 @@ function compared(
   return compareVersions(samples, samples.length * SAMPLE_MS + silence, { share: 50 });
 }
 
-const finding = ({ worse, doubt }: Comparison): string => (worse ? 'worse' : doubt ? 'doubt' : 'fine');
+const finding = ({ worse, suspicion }: Comparison): string =>
+  worse ? 'worse' : suspicion ? 'suspicion' : 'fine';
 
 test('a version that did worse on a few requests stays in doubt, but one stray error is forgiven', () => {
   for (const [errors, requests, expected] of [
-    [1, 1, 'doubt'],
-    [2, 6, 'doubt'],
-    [6, 60, 'doubt'],
-    [1, 10, 'doubt'],
+    [1, 1, 'suspicion'],
+    [2, 6, 'suspicion'],
+    [6, 60, 'suspicion'],
+    [1, 10, 'suspicion'],
     [1, 25, 'fine'],
   ] as const)
     assert.equal(finding(compared([{ requests, errors }], 600_000)), expected, `${errors} of ${requests}`);
-  assert.equal(finding(compared([{ requests: 3, rejected: [3] }], 600_000)), 'doubt');
+  assert.equal(finding(compared([{ requests: 3, rejected: [3] }], 600_000)), 'suspicion');
 });
 
 test('a request that hangs is a failure, unless it is answered after all or the old version has long polls too', () => {
@@ -129,7 +130,7 @@ test('a request that hangs is a failure, unless it is answered after all or the 
   assert.equal(finding(compared([waiting], 60_000)), 'worse');
   assert.equal(finding(compared([waiting, { unanswered: -5 }], 60_000)), 'fine');
   assert.equal(finding(compared([waiting], 60_000, { unanswered: 10 })), 'fine');
-  assert.equal(finding(compared([{ requests: 5, errors: 2 }], 60_000, { unanswered: 10 })), 'doubt');
+  assert.equal(finding(compared([{ requests: 5, errors: 2 }], 60_000, { unanswered: 10 })), 'suspicion');
 });
 
 test('a version that stops answering is rolled back, although its waiting clients send nothing more', () => {

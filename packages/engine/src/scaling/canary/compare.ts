@@ -25,7 +25,7 @@ export const LEAST_REQUESTS = 100;
  */
 const INCIDENT_MS = { beside: 10_000, alone: 40_000 } as const;
 /** The latest traffic decides whether a step may end, and a version that turns bad late must not hide behind its good minutes. */
-const LATEST_MS = { doubt: 20_000, proof: 60_000 } as const;
+const LATEST_MS = { suspicion: 20_000, proof: 60_000 } as const;
 /** The chance of so large a difference between equal versions is at most e to the minus this. */
 const EVIDENCE = { proof: 12, suspicion: 3 } as const;
 /** Fewer bad responses than this are no pattern. */
@@ -45,8 +45,8 @@ export interface Comparison {
   readonly figures: string;
   /** Why the new version is worse, with the figures. */
   readonly worse: string | undefined;
-  /** Why it may be, so that the step must not end yet. */
-  readonly doubt: string | undefined;
+  /** Why the new version may be worse, so that the step must not end yet. */
+  readonly suspicion: string | undefined;
 }
 
 type Finding = 'proof' | 'suspicion';
@@ -74,7 +74,7 @@ export function compareVersions(
   // In the last step the old version only gets assets and old sessions, which are not comparable.
   const isAlone = share === ALL_USERS;
   const hasCollapsed =
-    isAlone && servedPerSecond(settled, now, LATEST_MS.doubt) < collapsedRate(earlier?.servedPerSecond);
+    isAlone && servedPerSecond(settled, now, LATEST_MS.suspicion) < collapsedRate(earlier?.servedPerSecond);
   const findings = symptomsOf({ old, canary, isAlone, hasCollapsed }).map((symptom) => ({
     symptom,
     finding: findingOf(symptom, rowsOf(symptom, samples, isAlone), symptom.old(old)),
@@ -88,7 +88,7 @@ export function compareVersions(
     baseline: { traffic: old, servedPerSecond: servedPerSecond(settled, now, LATEST_MS.proof) },
     figures,
     worse: hasStopped(all, samples, now, old) ? figures : found('proof'),
-    doubt: didWorseOnFew(canary, old) ? figures : (found('suspicion') ?? outageIn(settled, samples, now)),
+    suspicion: didWorseOnFew(canary, old) ? figures : (found('suspicion') ?? outageIn(settled, samples, now)),
   };
 }
 
@@ -145,7 +145,7 @@ function outageIn(
   const requests = (samples: readonly TrafficSample[]): number =>
     total(samples.map(({ canary }) => canary.requests));
   const last = all.at(-1);
-  const isCurrent = last !== kept.at(-1) && now - (last?.at ?? 0) < LATEST_MS.doubt;
+  const isCurrent = last !== kept.at(-1) && now - (last?.at ?? 0) < LATEST_MS.suspicion;
   const isMost = requests(kept) < LEAST_REQUESTS && requests(all) >= 2 * LEAST_REQUESTS;
   return isCurrent || isMost ? 'the database or the old version had an outage' : undefined;
 }
@@ -180,7 +180,7 @@ function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Findin
     ? Math.max(evidenceIn(rows, true), evidenceIn(latest(LATEST_MS.proof), true))
     : 0;
   if (lasting > EVIDENCE.proof) return 'proof';
-  const recent = latest(LATEST_MS.doubt);
+  const recent = latest(LATEST_MS.suspicion);
   const isSuspect =
     lasting > EVIDENCE.suspicion || looksWorse(sumOf(recent), evidenceIn(recent, false), usual);
   return isSuspect ? 'suspicion' : undefined;

@@ -8,7 +8,7 @@ import type { RolloutRequest } from '../rollout-request.ts';
 
 /** The last step is held like any other, within these bounds in ms. The old version still serves the assets of its pages. */
 const LAST_STEP_MS = { least: 10_000, most: 30_000 } as const;
-/** A step that has been in doubt for this many ms after its time asks for a person, although it still ends by itself. */
+/** A step that is still inconclusive this many ms after its hold time asks for a person, although it still ends by itself. */
 const PATIENCE_MS = 60_000;
 /** A version has failed if it has no ready instance for this many ms, while the other one has. */
 const DOWN_MS = 30_000;
@@ -133,10 +133,10 @@ function afterStep(facts: CanaryFacts, { watchedFor, downFor, comparison }: Cana
   }
   const length = stepLength(share, hold);
   if (watchedFor < length) return wait(`the versions are compared for ${length / 1_000} s`);
-  if (comparison.doubt === undefined) return afterHold(facts, comparison);
+  if (comparison.suspicion === undefined) return afterHold(facts, comparison);
   return {
     kind: watchedFor < length + PATIENCE_MS ? 'wait' : 'pause',
-    reason: `waits for more evidence, because ${comparison.doubt}`,
+    reason: `waits for more evidence, because ${comparison.suspicion}`,
   };
 }
 

@@ -2,8 +2,8 @@
  * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
  */
 import type { Target } from '@holdfast/client';
-import { locateApp, type App, type AppSpec, type Service, type ValueSource } from '@holdfast/spec';
-import { dotenvClashes, parseMergedApp, readTexts, withPageText } from '@holdfast/spec/parse';
+import type { App, AppSpec, Service, ValueSource } from '@holdfast/spec';
+import { dotenvClashes, loadApp, withPageText } from '@holdfast/spec/parse';
 import { unavailableParts } from '../../platform/objects/service-environment.ts';
 
 export interface ClusterFile {
@@ -25,8 +25,11 @@ export async function loadClusterFile({
   cwd,
   values = [],
 }: Pick<Target, 'app' | 'cwd' | 'values'>): Promise<ClusterFile> {
-  const { file, folder } = await locateApp(path, cwd);
-  const { app, spec: written } = parseMergedApp(await readTexts([file, ...values], cwd), (valid) =>
+  const {
+    app,
+    spec: written,
+    folder,
+  } = await loadApp(path, cwd, values, (valid) =>
     clusterProblems(valid).map((problem) => ({
       ...problem,
       part: 'key',

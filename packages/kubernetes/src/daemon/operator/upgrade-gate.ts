@@ -3,7 +3,8 @@
  * controller does. It is not ready meanwhile, so its Deployment keeps the previous controller, which can still replace the pods.
  */
 import { messageOf, sleep } from '@holdfast/base';
-import { clusterMismatch, compareVersions, isTooOld, UNREPORTED } from '@holdfast/engine/status';
+import { compareVersions, isTooOld, UNREPORTED } from '@holdfast/engine/status';
+import { clusterMismatch } from '../../platform/cluster-mismatch.ts';
 import type { KubeClient } from '@holdfast/kube';
 import type { Images } from '../../platform/objects/container-settings.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';

@@ -1,6 +1,10 @@
 /** Implements the state API's queries with live data from HAProxy. */
 import { OperationError } from '@holdfast/base';
-import type { RoutedInstanceState, RoutedServerState, RouterState } from '@holdfast/router/plan';
+import type {
+  RoutedInstanceState,
+  RoutedServerState,
+  RouterState,
+} from '../../platform/routers/router-state.ts';
 import type {
   DrainProgress,
   HaproxyRouter,

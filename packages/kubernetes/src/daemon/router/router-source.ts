@@ -12,7 +12,7 @@ import {
   STRUCTURE_KEY,
   TABLE_KEY,
   type PublishedStructure,
-} from '@holdfast/router/plan';
+} from '../../platform/routers/published-structure.ts';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { tlsSecrets } from '@holdfast/spec';
 import { APP_LABEL, namesOf } from '../../platform/objects/names.ts';

@@ -2,7 +2,7 @@
  * A router's view of its application: the published configuration, and the addresses of the instances and its peers.
  */
 import type { Certificate } from '@holdfast/router/certificates';
-import type { PublishedStructure } from '@holdfast/router/plan';
+import type { PublishedStructure } from '../../platform/routers/published-structure.ts';
 import type { OwnerTable } from '@holdfast/router/tables';
 
 export interface RouterView {

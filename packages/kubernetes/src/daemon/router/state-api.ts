@@ -7,13 +7,12 @@ import { isSameSecret } from '@holdfast/base';
 import { liveText, STALLED_TEXT } from '@holdfast/base/liveness';
 import { METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
 import type { Traffic } from '@holdfast/engine/watchers';
+import type { RouterReport, VersionCounters } from '@holdfast/router/runtime';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
-  type RouterReport,
   type RouterState,
-  type VersionCounters,
-} from '@holdfast/router/plan';
+} from '../../platform/routers/router-state.ts';
 
 /** The queries behind the API. Each rejects while HAProxy does not respond. */
 export interface RouterQueries {

@@ -5,7 +5,7 @@
  */
 import { sleepOrThrow } from '@holdfast/base';
 import { inUrl } from '@holdfast/base/network';
-import { routerState, TOKEN_HEADER, type RouterState } from '@holdfast/router/plan';
+import { routerState, TOKEN_HEADER, type RouterState } from '../../platform/routers/router-state.ts';
 import { PORTS } from '../../platform/objects/names.ts';
 import type { RouterPeer } from './router-view.ts';
 

@@ -3,7 +3,7 @@
  * reported fields the planner depends on.
  */
 import { inUrl } from '@holdfast/base/network';
-import type { InstanceObservation, SessionObservation } from '@holdfast/engine/platform';
+import type { InstanceObservation } from '@holdfast/engine/platform';
 import type { PollResult, PollTarget } from '@holdfast/router/handoff';
 import type { Member } from '@holdfast/sessions/protocol';
 import { PORTS } from '../objects/names.ts';
@@ -59,7 +59,7 @@ export function sessionOf(
   { id, host, port, isNodeSilent }: InstanceObservation,
   result: PollResult,
   { members, byIncarnation }: TableLiveness,
-): SessionObservation | undefined {
+): InstanceObservation['session'] {
   const answer = responseOf(id, result);
   const incarnation = answer?.incarnation ?? members.find((member) => member.id === id)?.incarnation;
   if (incarnation !== undefined && byIncarnation.get(incarnation) === 'ended') return undefined;

@@ -7,7 +7,7 @@ import type {
   TopologySpreadConstraint,
 } from 'kubernetes-types/core/v1.js';
 import { defined } from '@holdfast/base';
-import type { App, Resources } from '@holdfast/spec';
+import type { App, Service } from '@holdfast/spec';
 import { ZONE_LABEL } from './names.ts';
 
 /** The user that Holdfast's own images run as, and the group that owns their volumes. */
@@ -71,7 +71,7 @@ export function spread(
  * Returns the requests and limits. The user's memory request is also the default limit. CPU has no default limit, so
  * that idle CPU can be used.
  */
-export function resources(given: Resources | undefined, usual: Amounts): ResourceRequirements {
+export function resources(given: Service['resources'], usual: Amounts): ResourceRequirements {
   const desired = given ?? {};
   const limits = { ...defined({ memory: desired.memory }), ...desired.limits };
   // Kubernetes rejects a request above its limit, which a default must not cause.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { valueAt } from '@holdfast/base';
-import { decodeStructure } from '@holdfast/router/plan';
+import { decodeStructure } from '../routers/published-structure.ts';
 import type { App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
 import { ingressObjects, publicUrl } from './router-ingress.ts';

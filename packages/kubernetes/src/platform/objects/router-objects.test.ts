@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeStructure } from '@holdfast/router/plan';
+import { decodeStructure } from '../routers/published-structure.ts';
 import { appFromData } from '@holdfast/spec/parse';
 import { makeCertificate } from '@holdfast/testing/certificates';
 import { FULL, NAMESPACE, surroundings } from '../../../test/simulation/rendered.ts';

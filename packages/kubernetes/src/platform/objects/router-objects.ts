@@ -1,7 +1,7 @@
 /** The objects of an application's routers. Each pod runs HAProxy and the process that configures it. Pure. */
 import type { PodSpec, ServicePort } from 'kubernetes-types/core/v1.js';
 import { defined } from '@holdfast/base';
-import type { PublishedStructure } from '@holdfast/router/plan';
+import type { PublishedStructure } from '../routers/published-structure.ts';
 import { tlsSecrets, type App } from '@holdfast/spec';
 import {
   disruptionBudget,

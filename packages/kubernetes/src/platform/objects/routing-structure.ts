@@ -9,7 +9,7 @@ import {
   versionSplits,
   type Serving,
 } from '@holdfast/engine/platform';
-import type { PublishedStructure } from '@holdfast/router/plan';
+import type { PublishedStructure } from '../routers/published-structure.ts';
 import { isProxied, listeningServices, proxyHeaders, type App } from '@holdfast/spec';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';

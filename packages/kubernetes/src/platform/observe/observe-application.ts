@@ -12,7 +12,6 @@ import {
   type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
-  type LedgerObservation,
   type MigrationsObservation,
   type Observation,
   type RolloutObservation,
@@ -420,7 +419,7 @@ function observeLedger(
   { name, ledger }: App,
   component: ComponentInput,
   checkpoints: ConfigMap | undefined,
-): LedgerObservation | undefined {
+): Observation['ledger'] {
   if (ledger === undefined) return undefined;
   const address = `${namesOf(name).ledger}:80`;
   // The standby stays ready when the leader halts, so the Deployment does not show a halt.

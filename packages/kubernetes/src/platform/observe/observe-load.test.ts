@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InstanceObservation } from '@holdfast/engine/platform';
 import { LoadSampler } from '@holdfast/engine/watchers';
-import type { RouterState } from '@holdfast/router/plan';
+import type { RouterState } from '../routers/router-state.ts';
 import { appFromData } from '@holdfast/spec/parse';
 import { sampleInstance } from '@holdfast/engine/testing/sample-observations';
 import type { Pod } from './kinds.ts';

@@ -3,12 +3,11 @@
  * HorizontalPodAutoscaler has neither metric.
  */
 import { defined } from '@holdfast/base';
-import type { InstanceObservation } from '@holdfast/engine/platform';
+import type { InstanceObservation, Observation } from '@holdfast/engine/platform';
 import {
   scalesByStickySessions,
   scalesByTraffic,
   type InstanceLoad,
-  type LoadSample,
   type LoadSampler,
 } from '@holdfast/engine/watchers';
 import type { App, Service } from '@holdfast/spec';
@@ -25,7 +24,7 @@ export interface LoadInput {
 }
 
 /** Returns the latest sample, or undefined if no service scales by sessions or requests. */
-export async function observeLoad(input: LoadInput): Promise<LoadSample | undefined> {
+export async function observeLoad(input: LoadInput): Promise<Observation['load']> {
   const followers = input.app.services.filter(scalesByTraffic);
   if (followers.length === 0) return undefined;
   return input.looks.newest(async () => {

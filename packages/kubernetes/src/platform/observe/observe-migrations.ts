@@ -1,11 +1,7 @@
 /** Converts the migration Jobs into an observation. Pure. */
 import { defined, valueAt } from '@holdfast/base';
 import { quoted } from '@holdfast/base/text';
-import {
-  MAY_HANG_AFTER_MS,
-  type ContractObservation,
-  type MigrationsObservation,
-} from '@holdfast/engine/platform';
+import { MAY_HANG_AFTER_MS, type MigrationsObservation } from '@holdfast/engine/platform';
 import { readFailureReport, readNames, readReport, type JobReport } from '@holdfast/migrator/files';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { conditionOf, isConditionTrue, isFinished, time, type Job, type Pod } from './kinds.ts';
@@ -150,7 +146,7 @@ function hasStarted({ status }: Pod): boolean {
  * Derives the contract phase from the Jobs of the active set. If the pod with the report is gone, the contract Job is
  * run anyway, and does nothing if nothing is pending.
  */
-function observeContract(input: MigrationsInput): ContractObservation | undefined {
+function observeContract(input: MigrationsInput): MigrationsObservation['contract'] {
   const { active: set, jobs, pods } = input;
   if (set === undefined) return undefined;
   const own = jobs.filter((job) => setOf(job) === set);

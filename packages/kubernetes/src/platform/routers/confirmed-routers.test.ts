@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RouterState } from '@holdfast/router/plan';
+import type { RouterState } from './router-state.ts';
 import { ConfirmedRouters } from './confirmed-routers.ts';
 import type { Pod } from '../observe/kinds.ts';
 import type { ExpectedRouting } from './routing-lag.ts';

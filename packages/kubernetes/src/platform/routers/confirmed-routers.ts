@@ -3,7 +3,7 @@
  * only after it restarts or the configuration changes. A stable application causes no requests.
  */
 import { restartDelay, type Backoff } from '@holdfast/base';
-import type { RouterState } from '@holdfast/router/plan';
+import type { RouterState } from './router-state.ts';
 import { conditionOf, type Pod } from '../observe/kinds.ts';
 import { routingLag, type ExpectedRouting } from './routing-lag.ts';
 

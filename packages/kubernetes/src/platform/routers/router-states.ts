@@ -3,13 +3,8 @@ import type * as z from 'zod';
 import { inUrl } from '@holdfast/base/network';
 import type { VersionProbes } from '@holdfast/engine/platform';
 import { sendOnce, withDefaultHost } from '@holdfast/engine/status';
-import {
-  instanceState,
-  routerState,
-  TOKEN_HEADER,
-  versionCounters,
-  type RouterState,
-} from '@holdfast/router/plan';
+import { versionCounters } from '@holdfast/router/runtime';
+import { instanceState, routerState, TOKEN_HEADER, type RouterState } from './router-state.ts';
 import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';

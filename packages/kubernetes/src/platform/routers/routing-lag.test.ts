@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InstanceObservation } from '@holdfast/engine/platform';
-import type { RouterState } from '@holdfast/router/plan';
+import type { RouterState } from './router-state.ts';
 import { equallyWeighted } from '@holdfast/router/tables';
 import { steadyTable } from '@holdfast/router/testing';
 import { appFromData } from '@holdfast/spec/parse';

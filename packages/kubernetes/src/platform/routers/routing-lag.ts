@@ -3,7 +3,7 @@
  * all ready instances. Pure.
  */
 import type { InstanceObservation } from '@holdfast/engine/platform';
-import type { RouterState } from '@holdfast/router/plan';
+import type { RouterState } from './router-state.ts';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { listeningServices, type Stateful } from '@holdfast/spec';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';

@@ -1,13 +1,9 @@
 /** Stores the events of the timeline as Kubernetes Events, and reads them back. */
 import { HISTORY_SPAN, type RestoreEvent, type Status, type TimelineEvent } from '@holdfast/engine/status';
 import {
-  crashes,
-  failedMigrations,
   IN_A_SWITCHOVER,
-  primaryChanges,
   primaryOf,
-  scalings,
-  serversDown,
+  statusChanges,
   type Change,
   type LastPrimary,
 } from '@holdfast/engine/watchers';
@@ -22,24 +18,16 @@ export function timelineEvents(
   now: Partial<Status> = {},
   last: LastPrimary = {},
 ): AppEvent[] {
-  const was = before.services ?? [];
-  const is = now.services ?? [];
   const as = (about: Omit<AppEvent, 'note'>, changes: readonly Change[]): AppEvent[] =>
     changes.map(({ part, text }) => ({ ...about, note: `${part}: ${text}` }));
   last.id = primaryOf(before.database) ?? last.id;
-  const primaries = primaryChanges(last, now.database);
+  const found = statusChanges(before, now, last);
   return [
-    ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, scalings(was, is)),
-    ...as(
-      { reason: 'ServerDown', action: 'Run', type: 'Warning' },
-      serversDown(before.database, now.database),
-    ),
-    ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, primaries),
-    ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, crashes(was, is)),
-    ...as(
-      { reason: 'MigrationFailed', action: 'Migrate', type: 'Warning' },
-      failedMigrations(before.migrations, now.migrations),
-    ),
+    ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, found.scalings),
+    ...as({ reason: 'ServerDown', action: 'Run', type: 'Warning' }, found.serversDown),
+    ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, found.primaryChanges),
+    ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, found.crashes),
+    ...as({ reason: 'MigrationFailed', action: 'Migrate', type: 'Warning' }, found.failedMigrations),
   ];
 }
 

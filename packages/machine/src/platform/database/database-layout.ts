@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { errorCode, UserError } from '@holdfast/base';
 import { writeFileSafely } from '@holdfast/base/files';
-import { UPGRADE_STEP } from '@holdfast/engine/status';
+import { UPGRADE_STEP } from '../controller-mismatch.ts';
 import { formerPlaces, type StateFolder } from '../state/state-folder.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from '../state/state-version.ts';
 

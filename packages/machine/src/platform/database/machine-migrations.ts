@@ -1,6 +1,6 @@
 /** Runs the migrator in the background of the controller process, and tracks its progress. */
 import { UserError } from '@holdfast/base';
-import type { ContractObservation, MigrationsObservation } from '@holdfast/engine/platform';
+import type { MigrationsObservation } from '@holdfast/engine/platform';
 import {
   describeProgress,
   failureText,
@@ -42,7 +42,7 @@ export class MachineMigrations {
   readonly #end = new AbortController();
   #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
   /** The contract phase of the set that was applied last. */
-  #contract: ContractObservation | undefined;
+  #contract: MigrationsObservation['contract'];
   #running: Promise<void> | undefined;
   #isInCommand = false;
   /** Whether the running command started before the latest change to its program, which may add migrations. */

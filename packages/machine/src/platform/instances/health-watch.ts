@@ -3,7 +3,7 @@
  * changes nothing; only consecutive failures do.
  */
 import { sleep, untilTick } from '@holdfast/base';
-import type { Health } from '@holdfast/spec';
+import type { Service } from '@holdfast/spec';
 import { commandProbe, connectProbe, probe, type ProcessSetting } from './probe.ts';
 
 export interface HealthReport {
@@ -47,7 +47,7 @@ export class HealthWatch {
   readonly #setting: ProbedInstance['setting'];
   readonly #log: ProbedInstance['log'];
   #lastOutput = '';
-  #health: Health;
+  #health: Service['health'];
   readonly #onChange: () => void;
   readonly #intervals: ProbeIntervals;
   readonly #end = new AbortController();
@@ -60,7 +60,7 @@ export class HealthWatch {
 
   constructor(
     { host, port, setting, log }: ProbedInstance,
-    health: Health,
+    health: Service['health'],
     onChange: () => void,
     pace: ProbeIntervals = PROBE_INTERVALS,
   ) {
@@ -78,7 +78,7 @@ export class HealthWatch {
   }
 
   /** Updates the probe settings, which change when the file does. */
-  askBy(health: Health): void {
+  askBy(health: Service['health']): void {
     if (health.live === undefined) this.#liveMisses = 0;
     this.#health = health;
   }

@@ -5,7 +5,7 @@ import { defined, OperationError } from '@holdfast/base';
 import { findMarked, listenedOn } from '@holdfast/base/processes';
 import { shellCommand } from '@holdfast/base/text';
 import type { InstanceObservation } from '@holdfast/engine/platform';
-import type { Health, Service } from '@holdfast/spec';
+import type { Service } from '@holdfast/spec';
 import { HealthWatch, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
 import { choosePort } from '../ports/ports.ts';
@@ -31,14 +31,14 @@ interface InstancePlace {
 type InstancePorts = Pick<ProcessRecord, 'port' | 'sessionPort' | 'namedPorts'>;
 
 /** A worker has no port, so only a command can check it. */
-function canProbe({ port }: ProcessRecord, { check }: Health): boolean {
+function canProbe({ port }: ProcessRecord, { check }: Service['health']): boolean {
   return port !== NO_PORT || check?.kind === 'command';
 }
 
 function healthOf(
   record: ProcessRecord,
   { service, template, oldHealth = service.health }: ActiveService,
-): Health {
+): Service['health'] {
   return record.template === template ? service.health : oldHealth;
 }
 

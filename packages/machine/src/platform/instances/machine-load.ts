@@ -3,13 +3,12 @@ import { availableParallelism } from 'node:os';
 import { defined } from '@holdfast/base';
 import { RouterUnreachable } from '@holdfast/base/haproxy';
 import { CpuReader } from '@holdfast/base/processes';
-import type { InstanceObservation, RouterObservation } from '@holdfast/engine/platform';
+import type { InstanceObservation, Observation, RouterObservation } from '@holdfast/engine/platform';
 import {
   isAutoscaled,
   LoadSampler,
   scalesByStickySessions,
   type InstanceLoad,
-  type LoadSample,
 } from '@holdfast/engine/watchers';
 import type { App, Service } from '@holdfast/spec';
 
@@ -35,7 +34,7 @@ export class MachineLoad {
     { services }: App,
     instances: readonly InstanceObservation[],
     router: RouterObservation,
-  ): Promise<LoadSample | undefined> {
+  ): Promise<Observation['load']> {
     const followers = services.filter(isAutoscaled);
     if (followers.length === 0) return undefined;
     const ready = instances.filter(({ state }) => state === 'ready');

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { errorCode, messageOf } from '@holdfast/base';
 import { sendRequest } from '@holdfast/base/network';
 import { excerpt } from '@holdfast/base/text';
-import type { Health } from '@holdfast/spec';
+import type { Service } from '@holdfast/spec';
 
 /** The default probe timeout, in ms. */
 const PROBE_TIMEOUT = 2_000;
@@ -14,7 +14,7 @@ const PROBE_TIMEOUT = 2_000;
 export async function probe(
   address: { host: string; port: number },
   path: string,
-  { timeout = PROBE_TIMEOUT, headers = {} }: Pick<Health, 'timeout' | 'headers'> = {},
+  { timeout = PROBE_TIMEOUT, headers = {} }: Pick<Service['health'], 'timeout' | 'headers'> = {},
 ): Promise<string | undefined> {
   const timeoutMessage = `no answer within ${timeout / 1000} s (health.timeout)`;
   return sendRequest({ ...address, path, headers, agent: false, timeout, timeoutMessage }).then(

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { globalAgent } from 'node:http';
 import { defined, shortDigest } from '@holdfast/base';
 import { ownBuild, ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
-import { ResolvedAppOutdated, type LedgerObservation } from '@holdfast/engine/platform';
+import { ResolvedAppOutdated, type Observation } from '@holdfast/engine/platform';
 import { restingPause, ServerWatch } from '@holdfast/mariadb-ha/server';
 import { serverState, type ServerState } from '@holdfast/mariadb-ha/status';
 import { sendMessage } from '@holdfast/sessions/protocol';
@@ -33,7 +33,7 @@ export class MachineLedger {
   }
 
   /** @param prepared undefined for an application without a ledger */
-  observe(prepared: ResolvedLedger | undefined): LedgerObservation | undefined {
+  observe(prepared: ResolvedLedger | undefined): Observation['ledger'] {
     const { table } = this.#deps;
     const record = table.get(LEDGER);
     // The process creates this folder after its tables.

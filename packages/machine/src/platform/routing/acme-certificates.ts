@@ -10,19 +10,11 @@ import { readIfThere, writeJson } from '@holdfast/base/files';
 import { printable } from '@holdfast/base/text';
 import type { RouterObservation } from '@holdfast/engine/platform';
 import { makeGroupCertificate } from '@holdfast/mariadb';
-import {
-  isOrderDue,
-  makeAccountKey,
-  needsCertificate,
-  orderCertificate,
-  orderProblem,
-  RateLimited,
-  readCertificate,
-  suggestedRenewal,
-  type AcmeHost,
-  type Certificate,
-  type Issuance,
-} from '@holdfast/router/certificates';
+import { readCertificate, type Certificate } from '@holdfast/router/certificates';
+import { isOrderDue, needsCertificate, orderProblem, type AcmeHost, type Issuance } from './acme/renewal.ts';
+import { makeAccountKey } from './acme/account-key.ts';
+import { orderCertificate, RateLimited } from './acme/order-certificate.ts';
+import { suggestedRenewal } from './acme/renewal-information.ts';
 import type { Acme } from '@holdfast/router/options';
 import { generatedValue } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';

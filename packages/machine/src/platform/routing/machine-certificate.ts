@@ -9,9 +9,9 @@ import {
   expiryWarning,
   PRIVATE_KEY,
   readCertificate,
-  thumbprintOf,
   type Certificate,
 } from '@holdfast/router/certificates';
+import { thumbprintOf } from './acme/account-key.ts';
 import { tlsSecrets, type App } from '@holdfast/spec';
 import { userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';

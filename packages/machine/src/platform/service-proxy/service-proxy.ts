@@ -9,7 +9,7 @@ import { replaceFile } from '@holdfast/base/files';
 import { EXCLUSIVE_PORTS_LINE, RuntimeSocket, UNUSED_HTTP_CLIENT_LINE } from '@holdfast/base/haproxy';
 import { masterSocketArguments } from '@holdfast/base/liveness';
 import { requireProgram } from '@holdfast/base/processes';
-import type { InstanceObservation, ServiceProxyObservation } from '@holdfast/engine/platform';
+import type { InstanceObservation, Observation } from '@holdfast/engine/platform';
 import type { App } from '@holdfast/spec';
 import { logFile } from '../instances/machine-instances.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
@@ -69,7 +69,7 @@ export class ServiceProxy {
     active: Proxied | undefined,
     instances: readonly InstanceObservation[],
     now: number,
-  ): ServiceProxyObservation | undefined {
+  ): Observation['serviceProxy'] {
     const record = this.#deps.table.get(SERVICE_PROXY);
     if (active === undefined || active.listeners.length === 0)
       return active && record && { state: 'outdated' };

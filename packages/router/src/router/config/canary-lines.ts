@@ -7,7 +7,8 @@
  * A client that keeps no cookies is a new user with each request.
  */
 import { token } from '@holdfast/base/haproxy';
-import { CLIENT_GROUPS, keyLines, PREVIEW_MARK, SLOTS, slotsOfShare } from '@holdfast/sessions/protocol';
+import { CLIENT_GROUPS, PREVIEW_MARK, SLOTS, slotsOfShare } from '@holdfast/sessions/protocol';
+import { keyLines } from './key-lines.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
 

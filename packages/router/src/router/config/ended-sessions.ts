@@ -5,7 +5,7 @@
  * HAProxy has no action that deletes a stick-table entry, and it does not replicate deletions to peers. So the entry
  * stays and is flagged as ended. The flag replicates like the entry itself, and the user's next session clears it.
  */
-import { plain, type UserKey } from '@holdfast/sessions/protocol';
+import { namePattern, type UserKey } from '@holdfast/sessions/protocol';
 
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */
 export const STICK_KEY_VARIABLE = 'txn.pin';
@@ -85,7 +85,7 @@ export function deletesCookie(cookie: string): string {
 function deletion(cookie: string): string {
   const noTime = `${anyCase('max-age')} *= *(0+|-[0-9]+) *(;|$)`;
   const longAgo = `${anyCase('expires')} *=[^;]*[ -]19[0-9][0-9] `;
-  return `^ *${plain(cookie)} *=.*; *(${noTime}|${longAgo})`;
+  return `^ *${namePattern(cookie)} *=.*; *(${noTime}|${longAgo})`;
 }
 
 function anyCase(word: string): string {

@@ -10,7 +10,8 @@
  * because each one knows the owner or waits until it does.
  */
 import { address, quoted, token } from '@holdfast/base/haproxy';
-import { keyLines, keyNeeded, keysSetBy, reserveLines } from '@holdfast/sessions/protocol';
+import { keyLines, keyNeeded, keysSetBy } from './key-lines.ts';
+import { reserveLines } from './assigned-cookie.ts';
 import {
   STARTS_SESSION,
   deletesCookie,

@@ -13,7 +13,7 @@ import {
   token,
   UNUSED_HTTP_CLIENT_LINE,
 } from '@holdfast/base/haproxy';
-import { DECODING_SCRIPT_LINE } from '@holdfast/sessions/protocol';
+import { DECODING_SCRIPT_LINE } from './percent-decoding.ts';
 import { accessLogLines } from './access-log.ts';
 import { previewProtocolLines } from './canary-lines.ts';
 import { forwardingLines, peerLines } from './client-address.ts';

@@ -5,7 +5,7 @@
  * leads to a file, it has to contain the file's names in their order. The patterns look for those anywhere in it,
  * including the query, before and after decoding.
  */
-import { DECODE_REPEATEDLY } from '@holdfast/sessions/protocol';
+import { DECODE_REPEATEDLY } from './percent-decoding.ts';
 
 /** The map whose keys are the patterns, next to the configuration. Runtime commands also refer to it by this name. */
 export const PRIVATE_PATHS_FILE = 'private-paths.map';

@@ -6,7 +6,7 @@
  * Retry-After is therefore admitted, however often it was rejected.
  */
 import { quoted } from '@holdfast/base/haproxy';
-import { DECODE_LENIENTLY } from '@holdfast/sessions/protocol';
+import { DECODE_LENIENTLY } from './percent-decoding.ts';
 import type { RateLimit } from '../../options.ts';
 import { byHost, byPath } from '../../request-match.ts';
 import { HAS_ADDRESS, network } from './client-address.ts';

@@ -1,6 +1,6 @@
 /** HAProxy's conditions for a request's host and path, which routes, redirects and rate limits share. */
 import { quoted, token } from '@holdfast/base/haproxy';
-import { plain } from '@holdfast/sessions/protocol';
+import { namePattern } from '@holdfast/sessions/protocol';
 import type { RequestMatch } from '../../options.ts';
 import { hostsOf, isWildcard } from '../../request-match.ts';
 import type { RouterSpec } from './router-spec.ts';
@@ -43,7 +43,7 @@ export function hostLines(spec: RouterSpec): string[] {
 /** Returns the condition that the request is for this host. */
 export function isHost(host: string): string {
   return isWildcard(host)
-    ? `{ ${HOST} -m reg '^[^.]+${plain(token(host.slice(1), 'host'))}$' }`
+    ? `{ ${HOST} -m reg '^[^.]+${namePattern(token(host.slice(1), 'host'))}$' }`
     : `{ ${HOST} -m str ${token(host, 'host')} }`;
 }
 

@@ -53,11 +53,11 @@ function endOfRange(places: Uint16Array, from: number): number {
 /** Returns the ranges of the given slots, which must be ascending. */
 function rangesAmong(slots: readonly number[], places: Uint16Array): OwnedRange[] {
   const found: OwnedRange[] = [];
-  let last: OwnedRange | undefined;
   for (const slot of slots) {
+    const last = found.at(-1);
     const place = places[slot] ?? 0;
     if (last?.to === slot && last.place === place) last.to += 1;
-    else found.push((last = { from: slot, to: slot + 1, place }));
+    else found.push({ from: slot, to: slot + 1, place });
   }
   return found;
 }

@@ -30,7 +30,7 @@ import { TablePublisher } from './table-publisher.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { SYNC_BACKEND } from '../config/wait-for-sync.ts';
 import { readVersionCounters } from './version-counters.ts';
-import type { VersionCounters } from '../router-state.ts';
+import type { VersionCounters } from './counters-schema.ts';
 import { workerFamily } from './worker-family.ts';
 
 export interface ObservedRouter {

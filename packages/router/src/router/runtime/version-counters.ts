@@ -3,7 +3,7 @@ import type { RuntimeSocket } from '@holdfast/base/haproxy';
 import { LATENCY_BOUNDS, total } from '@holdfast/base/metrics';
 import { CLIENT_GROUPS } from '@holdfast/sessions/protocol';
 import { LATENCY_TABLE } from '../config/latency-lines.ts';
-import type { VersionCounters } from '../router-state.ts';
+import type { VersionCounters } from './counters-schema.ts';
 import { infoField, table } from './runtime-replies.ts';
 
 export const LATENCY_COMMAND = `show table ${LATENCY_TABLE}`;
@@ -68,7 +68,8 @@ export function latencyHistograms(reply: string): Record<string, number[]> {
 function tally(reply: string, entry: RegExp, length: number): Record<string, number[]> {
   const sums: Record<string, number[]> = {};
   for (const { groups: { key = '', at, count } = {} } of reply.matchAll(entry)) {
-    const counts = (sums[key] ??= Array.from({ length }, () => 0));
+    const counts = sums[key] ?? Array.from({ length }, () => 0);
+    sums[key] = counts;
     counts[Number(at)] = (counts[Number(at)] ?? 0) + Number(count);
   }
   return sums;

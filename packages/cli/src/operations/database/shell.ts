@@ -1,0 +1,65 @@
+/** Runs SQL on an application's database, at a prompt or from a stream. */
+import { createConnection } from 'mysql2/promise';
+import { abortable, messageOf, OperationError } from '@holdfast/base';
+import type { ProgramStreams, SqlAccess } from '@holdfast/client/database';
+import {
+  closeConnection,
+  connectionOptions,
+  parseConnectionUrl,
+  syncTablePrivileges,
+} from '@holdfast/mariadb';
+
+/** The read address leads to the primary when there is no replica, so the session itself refuses writes. */
+const READ_ONLY = 'SET SESSION TRANSACTION READ ONLY';
+
+export interface ShellRequest extends ProgramStreams {
+  readonly read: boolean;
+  /** Draws results as tables instead of separating the columns with tabs. */
+  readonly asTables: boolean;
+}
+
+/** @returns whether every statement succeeded */
+export async function runShell(
+  access: SqlAccess,
+  { read, asTables, ...streams }: ShellRequest,
+): Promise<boolean> {
+  const { database = '' } = parseConnectionUrl(access.url);
+  const args = [
+    '--default-character-set=utf8mb4',
+    '--max-allowed-packet=1G',
+    `--database=${database}`,
+    ...(read ? [`--init-command=${READ_ONLY}`] : []),
+    ...(asTables ? ['--table'] : []),
+  ];
+  const code = await access.run('mariadb', args, streams);
+  if (code === undefined) throw new OperationError('the session was interrupted, or its connection was lost');
+  if (!read) await syncTablePrivileges(access.url);
+  return code === 0;
+}
+
+/**
+ * Runs one statement. Dates, decimals and integers that a number cannot hold are returned as strings.
+ * @returns its rows, or the number of rows that it changed
+ */
+export async function runStatement(
+  { url }: SqlAccess,
+  { sql, read, signal }: { readonly sql: string; readonly read: boolean; readonly signal: AbortSignal },
+): Promise<{ rows: unknown[] } | { affectedRows: number }> {
+  const connection = await createConnection({
+    ...connectionOptions(url),
+    dateStrings: true,
+    supportBigNumbers: true,
+  });
+  connection.on('error', () => undefined);
+  try {
+    if (read) await connection.query(READ_ONLY);
+    const [result] = await abortable(connection.query(sql), signal);
+    if (Array.isArray(result)) return { rows: result };
+    await syncTablePrivileges(url);
+    return { affectedRows: result.affectedRows };
+  } catch (error) {
+    throw new OperationError(messageOf(error));
+  } finally {
+    await closeConnection(connection);
+  }
+}
