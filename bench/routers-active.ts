@@ -6,13 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import { Informer } from '@holdfast/kube/controllers';
 import { namesOf, type Pod } from '@holdfast/kubernetes/drills';
-import {
-  decodeTableText,
-  routerStates,
-  tokenSecret,
-  type RouterStates,
-  type Secret,
-} from '@holdfast/kubernetes/testing';
+import { routerStates, tokenSecret, type RouterStates, type Secret } from '@holdfast/kubernetes/testing';
+import { decodeTableText } from '@holdfast/router/plan';
 import type { Community } from '../e2e/kubernetes/support/community.ts';
 
 const APP = 'community';

@@ -2,8 +2,9 @@
 import type { ServiceStatus } from '@holdfast/engine/status';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { namesOf, SERVICE_LABEL, type Pod } from '@holdfast/kubernetes/drills';
-import { decodeStoredText, followPodLogs, TABLE_KEY, type ConfigMap } from '@holdfast/kubernetes/testing';
+import { followPodLogs, type ConfigMap } from '@holdfast/kubernetes/testing';
 import { isReplicated } from '@holdfast/router/handoff';
+import { decodeStoredText, TABLE_KEY } from '@holdfast/router/plan';
 import { until } from '@holdfast/testing/until';
 import type { Holdfast } from './holdfast.ts';
 import { isReady, TestApp } from './test-app.ts';

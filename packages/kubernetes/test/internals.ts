@@ -19,13 +19,7 @@ export { ANNOTATIONS } from '../src/platform/objects/names.ts';
 export { renderedObjects } from '../src/platform/objects/rendered-objects.ts';
 export { appliedHash, withHashAnnotation } from '../src/platform/objects/resolved-app.ts';
 export type { Condition, ConfigMap, Secret } from '../src/platform/observe/kinds.ts';
-export {
-  decodeStoredText,
-  decodeStructure,
-  decodeTableText,
-  STRUCTURE_KEY,
-  TABLE_KEY,
-} from '../src/platform/routers/published-structure.ts';
+export { decodeStructure, STRUCTURE_KEY } from '../src/platform/routers/published-structure.ts';
 export type { RouterState } from '../src/platform/routers/router-state.ts';
 export { routerStates, tokenSecret, type RouterStates } from '../src/platform/routers/router-states.ts';
 export { restartAnnotations, scaleAnnotations } from '../src/platform/state/overrides.ts';

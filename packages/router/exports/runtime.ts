@@ -1,4 +1,4 @@
-/** Plans and applies changes to a running HAProxy, and reads its state and counters. */
+/** Drives a running HAProxy, and reads its counters. */
 export { RouterFiles } from '../src/router/router-files.ts';
 export {
   HaproxyRouter,
@@ -15,7 +15,3 @@ export {
   type TrafficCounters,
 } from '../src/router/runtime/traffic-counters.ts';
 export { TrafficGuard } from '../src/router/runtime/traffic-guard.ts';
-export { RouterChanges, type RouterChange, type RouterStructure } from '../src/router/router-changes.ts';
-export { hasSameAddress, planServers, type DesiredBackendServer } from '../src/router/router-plan.ts';
-export { NOTHING_NOTICED, reportChanges, type RouterReport } from '../src/router/router-report.ts';
-export { versionCounters, type VersionCounters } from '../src/router/runtime/counters-schema.ts';

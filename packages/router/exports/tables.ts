@@ -9,14 +9,7 @@ export {
   type ExplainRequest,
   type Explanation,
 } from '../src/explain.ts';
-export {
-  decodeTable,
-  movedSlots,
-  NOBODY,
-  ownerOfSlot,
-  slotCounts,
-  type OwnerTable,
-} from '../src/owner-table.ts';
+export { movedSlots, NOBODY, ownerOfSlot, slotCounts, type OwnerTable } from '../src/owner-table.ts';
 export {
   latestLoss,
   parseHistory,

@@ -1,6 +1,6 @@
 /** Adds what a router has noticed to a status, on both platforms. It changes no state, so no release waits for it. Pure. */
 import { defined } from '@holdfast/base';
-import { NOTHING_NOTICED } from '@holdfast/router/runtime';
+import { NOTHING_NOTICED } from '@holdfast/router/plan';
 import type { Status } from '../platform/status.ts';
 
 export function withRouterReport<Reported extends Status>(

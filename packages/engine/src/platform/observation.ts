@@ -6,7 +6,7 @@ import type { BackupStatus } from '@holdfast/backup/status';
 import { needsOperator, type ComparisonStatus, type ServerState } from '@holdfast/mariadb-ha/status';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import type { ParticipantState } from '@holdfast/router/handoff';
-import type { RouterReport } from '@holdfast/router/runtime';
+import type { RouterReport } from '@holdfast/router/plan';
 import type { Member } from '@holdfast/sessions/protocol';
 import type { LoadSample } from '../scaling/load.ts';
 import type { JobObservation } from './job-status.ts';

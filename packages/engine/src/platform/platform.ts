@@ -3,7 +3,7 @@
  * only observes and executes steps, and holds no desired state of its own.
  */
 import { OperationError, UserError } from '@holdfast/base';
-import type { VersionCounters } from '@holdfast/router/runtime';
+import type { VersionCounters } from '@holdfast/router/plan';
 import type { OwnerTable, TableChange } from '@holdfast/router/tables';
 import type { App, Service, SmokeRequest } from '@holdfast/spec';
 import type { Observation } from './observation.ts';

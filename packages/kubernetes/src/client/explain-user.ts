@@ -1,7 +1,6 @@
 /** Answers `explain` on a cluster, from the published owner table and the routers' sticky sessions. */
 import { forwardedFetch, isForbidden, parseObject, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../platform/routers/published-structure.ts';
-import { instanceState, pinState } from '../platform/routers/router-state.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '@holdfast/router/plan';
 import {
   explainKey,
   ownerOfSlot,
@@ -16,6 +15,7 @@ import {
 } from '@holdfast/router/tables';
 import { findRequest, isFound, slotOf } from '@holdfast/sessions/protocol';
 import type { App } from '@holdfast/spec';
+import { instanceState, pinState } from '../platform/routers/router-state.ts';
 import { namesOf, PORTS } from '../platform/objects/names.ts';
 import type { ConfigMap, Secret } from '../platform/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';

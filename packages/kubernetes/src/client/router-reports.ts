@@ -3,7 +3,7 @@
  * A router that cannot be asked adds nothing, because not every user may connect to pods.
  */
 import { fetchFromPod, type PodClient } from '@holdfast/kube';
-import { NOTHING_NOTICED, type RouterReport } from '@holdfast/router/runtime';
+import { NOTHING_NOTICED, type RouterReport } from '@holdfast/router/plan';
 import { PORTS } from '../platform/objects/names.ts';
 import type { Pod } from '../platform/observe/kinds.ts';
 

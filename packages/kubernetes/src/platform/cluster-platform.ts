@@ -24,7 +24,7 @@ import {
 import { makeGroupCertificate } from '@holdfast/mariadb';
 import { requireSameName } from '@holdfast/mariadb/options';
 import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
-import { HISTORY_KEY } from './routers/published-structure.ts';
+import { HISTORY_KEY } from '@holdfast/router/plan';
 import type { OwnerTable, TableChange } from '@holdfast/router/tables';
 import { requireSharedStore, requireSiteKey, type App, type Service } from '@holdfast/spec';
 import { emptyStartHold } from './backup/empty-start.ts';

@@ -3,7 +3,7 @@
  * and is only read when it changes.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { TABLE_KEY } from './routers/published-structure.ts';
+import { TABLE_KEY } from '@holdfast/router/plan';
 import type { ConfigMap } from './observe/kinds.ts';
 
 /** Returns an equal object. */

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '@holdfast/kube';
-import { decodeStoredText } from './routers/published-structure.ts';
+import { decodeStoredText } from '@holdfast/router/plan';
 import { parseHistoryText, type OwnerTable, type TableChange } from '@holdfast/router/tables';
 import type { App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';

@@ -7,7 +7,7 @@ import {
   newResults,
   type UnresponsiveProcess,
 } from '@holdfast/engine/status';
-import { reportChanges } from '@holdfast/router/runtime';
+import { reportChanges } from '@holdfast/router/plan';
 import { jobId } from '@holdfast/spec/jobs';
 
 export interface ControllerEvent {

@@ -1,7 +1,7 @@
 /** Turns two readings of an HAProxy worker's counters into one version's traffic. Pure. */
 import { growthOf, total } from '@holdfast/base/metrics';
 import { OUTCOMES } from '@holdfast/router/config';
-import type { VersionCounters } from '@holdfast/router/runtime';
+import type { VersionCounters } from '@holdfast/router/plan';
 import { combined, NO_TRAFFIC, type VersionTraffic } from '../../scaling/canary/traffic.ts';
 
 interface CountedVersion {

@@ -3,7 +3,7 @@
  * is only kept in memory, so a new controller watches the current step again instead of passing it unseen.
  */
 import { bypassPath, PREVIEW_HEADER, withBypass } from '@holdfast/router/config';
-import type { VersionCounters } from '@holdfast/router/runtime';
+import type { VersionCounters } from '@holdfast/router/plan';
 import { listeningServices, type SmokeRequest } from '@holdfast/spec';
 import type { VersionProbes } from '../../platform/platform.ts';
 import { canaryOf, isUnderWay, withoutEnded, type Canaries } from '../../scaling/canary/canary.ts';

@@ -2,7 +2,7 @@
  * The routes phase on a machine starts or reloads HAProxy, decides which instances it has as servers, and plans the
  * owner tables. Pure.
  */
-import { hasSameAddress, planServers, type DesiredBackendServer } from '@holdfast/router/runtime';
+import { hasSameAddress, planServers, type DesiredBackendServer } from '@holdfast/router/plan';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { listeningServices, type Service } from '@holdfast/spec';
 import type { InstanceObservation, RouterObservation } from '../../platform/observation.ts';

@@ -71,9 +71,9 @@ function imageOwners({ services, migrations, database }: AppSpec): Map<string, I
     // The schema does not look inside a pod patch.
     for (const key of ['initContainers', 'containers']) {
       const containers = valueAt(service.podPatch, 'spec', key);
-      if (!Array.isArray(containers)) continue;
-      for (const [index, container] of containers.entries())
-        if (isMap(container)) add(`services.${name}.podPatch.spec.${key}.${index}`, container);
+      const list: readonly unknown[] = Array.isArray(containers) ? containers : [];
+      for (const [index, container] of list.entries())
+        add(`services.${name}.podPatch.spec.${key}.${index}`, isMap(container) ? container : undefined);
     }
   }
   add('migrations', migrations);

@@ -1,7 +1,8 @@
 /** Builds HAProxy's configuration from a router's view. Pure. */
 import { defined } from '@holdfast/base';
 import { isSticky, type RouterSpec } from '@holdfast/router/config';
-import type { ObservedRouter, RouterStructure } from '@holdfast/router/runtime';
+import type { RouterStructure } from '@holdfast/router/plan';
+import type { ObservedRouter } from '@holdfast/router/runtime';
 import type { PublishedStructure } from '../../platform/routers/published-structure.ts';
 import { xxh32 } from '@holdfast/sessions/protocol';
 import { tlsSecrets } from '@holdfast/spec';

@@ -16,18 +16,15 @@ import { LoopProgress } from '@holdfast/base/liveness';
 import { unreachableEnds } from '@holdfast/base/network';
 import { requireProgram } from '@holdfast/base/processes';
 import { hasStickySessions } from '@holdfast/router/config';
+import { NOTHING_NOTICED, reportChanges, RouterChanges, type RouterStructure } from '@holdfast/router/plan';
 import {
   HaproxyRouter,
   MaintenanceDrain,
-  NOTHING_NOTICED,
-  reportChanges,
-  RouterChanges,
   RouterFiles,
   SharedStickTables,
   TrafficGuard,
   type DrainProgress,
   type ObservedRouter,
-  type RouterStructure,
 } from '@holdfast/router/runtime';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointTracker, type HaproxyFacts } from './endpoint-tracker.ts';

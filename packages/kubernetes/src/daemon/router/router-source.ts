@@ -6,15 +6,14 @@
 import { messageOf, type Log } from '@holdfast/base';
 import { RESOURCE_TYPES, type EndpointSlice, type KubeObject, type ResourceType } from '@holdfast/kube';
 import type { Certificate } from '@holdfast/router/certificates';
-import {
-  decodeStructure,
-  decodeTableText,
-  STRUCTURE_KEY,
-  TABLE_KEY,
-  type PublishedStructure,
-} from '../../platform/routers/published-structure.ts';
+import { decodeTableText, TABLE_KEY } from '@holdfast/router/plan';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { tlsSecrets } from '@holdfast/spec';
+import {
+  decodeStructure,
+  STRUCTURE_KEY,
+  type PublishedStructure,
+} from '../../platform/routers/published-structure.ts';
 import { APP_LABEL, namesOf } from '../../platform/objects/names.ts';
 import type { ConfigMap } from '../../platform/observe/kinds.ts';
 import { certificateOf, type TlsSecret } from '../../platform/objects/router-certificate.ts';

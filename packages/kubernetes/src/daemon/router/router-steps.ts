@@ -9,13 +9,8 @@
  * - An instance's stick-table entries are ignored before its server is removed.
  */
 import { hasStickySessions, isBalanced, isSticky, type ServerSpec } from '@holdfast/router/config';
-import {
-  planServers,
-  type ConfiguredPeer,
-  type ObservedRouter,
-  type ObservedServer,
-  type RouterChange,
-} from '@holdfast/router/runtime';
+import { planServers, type RouterChange } from '@holdfast/router/plan';
+import type { ConfiguredPeer, ObservedRouter, ObservedServer } from '@holdfast/router/runtime';
 import type { PublishedBackend } from '../../platform/routers/published-structure.ts';
 import { slotCounts, type OwnerTable } from '@holdfast/router/tables';
 import { xxh32 } from '@holdfast/sessions/protocol';

@@ -7,7 +7,7 @@ import { isSameSecret } from '@holdfast/base';
 import { liveText, STALLED_TEXT } from '@holdfast/base/liveness';
 import { METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
 import type { Traffic } from '@holdfast/engine/watchers';
-import type { RouterReport, VersionCounters } from '@holdfast/router/runtime';
+import type { RouterReport, VersionCounters } from '@holdfast/router/plan';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,

@@ -2,7 +2,8 @@
 import type { Log } from '@holdfast/base';
 import { CommandRefused } from '@holdfast/base/haproxy';
 import type { Certificate } from '@holdfast/router/certificates';
-import type { HaproxyRouter, RouterChanges, SharedStickTables } from '@holdfast/router/runtime';
+import type { RouterChanges } from '@holdfast/router/plan';
+import type { HaproxyRouter, SharedStickTables } from '@holdfast/router/runtime';
 import { serverKey, type RouterStep } from './router-steps.ts';
 import type { RouterView } from './router-view.ts';
 

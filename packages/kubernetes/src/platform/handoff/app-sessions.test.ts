@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCompact, type ReplicatedTable } from '@holdfast/router/handoff';
-import { TABLE_KEY } from '../routers/published-structure.ts';
+import { TABLE_KEY } from '@holdfast/router/plan';
 import { draftOf, tableFromDraft } from '@holdfast/router/testing';
 import { givingInstance } from '@holdfast/sessions/testing/giving-instance';
 import { AppSessions, type SessionInput } from './app-sessions.ts';

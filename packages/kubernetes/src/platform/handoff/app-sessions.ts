@@ -19,7 +19,7 @@ import {
   type HandoffStep,
   type PollResult,
 } from '@holdfast/router/handoff';
-import { decodeStoredText, TABLE_KEY } from '../routers/published-structure.ts';
+import { decodeStoredText, TABLE_KEY } from '@holdfast/router/plan';
 import type { OwnerTable } from '@holdfast/router/tables';
 import type { Member } from '@holdfast/sessions/protocol';
 import { ConnectionWatch } from './connection-watch.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../routers/published-structure.ts';
+import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '@holdfast/router/plan';
 import { equallyWeighted, parseHistoryText } from '@holdfast/router/tables';
 import { steadyTable } from '@holdfast/router/testing';
 import { ownersData } from './owner-table-data.ts';

@@ -1,7 +1,7 @@
 /** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
 import { OperationError, orUndefined } from '@holdfast/base';
 import { encodeStored } from '@holdfast/router/handoff';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../routers/published-structure.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '@holdfast/router/plan';
 import { parseHistoryText, withChange, type OwnerTable, type TableChange } from '@holdfast/router/tables';
 
 export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {

@@ -4,15 +4,9 @@
  */
 import * as z from 'zod';
 import { OperationError, parseJson } from '@holdfast/base';
-import { decodeStored, type ReplicatedTable } from '@holdfast/router/handoff';
-import { decodeTable, type OwnerTable } from '@holdfast/router/tables';
 
 /** The ConfigMap key that holds the structure. */
 export const STRUCTURE_KEY = 'structure';
-/** The key that holds an `EncodedTable` in a stateful service's owner table ConfigMap. */
-export const TABLE_KEY = 'table';
-/** The key in the same ConfigMap that holds the table's recent history, as JSON. */
-export const HISTORY_KEY = 'history';
 
 const name = z.string().min(1);
 const userKey = z.discriminatedUnion('kind', [
@@ -107,23 +101,6 @@ export function decodeStructure(text: string): PublishedStructure {
   if (parsed.success) return parsed.data;
   const about = z.prettifyError(parsed.error);
   throw new OperationError(`The published structure is damaged: ${about}`, { cause: parsed.error });
-}
-
-/**
- * Decodes a table without its backup owners, which only instances need.
- * @throws OperationError when the text is not a valid table
- */
-export function decodeTableText(text: string): OwnerTable {
-  const { copies: _, ...table } = (json(text) ?? {}) as { copies?: unknown };
-  return decodeTable(table);
-}
-
-/**
- * Like `decodeTableText`, but includes the backup owners of a service with handoff.
- * @throws OperationError
- */
-export function decodeStoredText(text: string): OwnerTable | ReplicatedTable {
-  return decodeStored(json(text));
 }
 
 function json(text: string): unknown {

@@ -15,14 +15,13 @@ import {
 } from '@holdfast/engine/platform';
 import { sendOnce } from '@holdfast/engine/status';
 import { haproxyArguments, isBalanced, type RouterSpec } from '@holdfast/router/config';
+import { RouterChanges, type RouterStructure } from '@holdfast/router/plan';
 import {
   HaproxyRouter,
   MaintenanceDrain,
-  RouterChanges,
   RouterFiles,
   TrafficGuard,
   type ObservedRouter,
-  type RouterStructure,
 } from '@holdfast/router/runtime';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { MachineCertificates } from './machine-certificate.ts';

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { OperationError } from '@holdfast/base';
-import { encodeCompact, type ReplicatedTable } from '@holdfast/router/handoff';
-import { NOBODY } from '@holdfast/router/tables';
 import { SLOTS } from '@holdfast/sessions/protocol';
+import { decodeStoredText, decodeTableText } from './table-text.ts';
+import { NOBODY } from '../owner-table.ts';
+import { encodeCompact } from './compact-table.ts';
+import type { ReplicatedTable } from './replicated-table.ts';
 import { inSoak } from '@holdfast/testing/soak';
-import { decodeStoredText, decodeTableText } from './published-structure.ts';
 
 /** Returns a seeded pseudo-random generator (the linear congruential generator from Numerical Recipes). */
 function numbers(seed: number): (below: number) => number {
