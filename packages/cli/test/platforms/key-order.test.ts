@@ -130,7 +130,7 @@ test('after that upgrade, a migration command does not run again and no service 
     old.folder,
     `${objects}/resolved-app.ts`,
   );
-  const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'packages/spec/src/parse.ts');
+  const parser = await load<{ appFromData: typeof appFromData }>(old.folder, 'src/app/parse.ts');
   for (const spec of SPECS.slice(2)) {
     const oldApp = parser.appFromData(spec);
     const app = appFromData(spec);
