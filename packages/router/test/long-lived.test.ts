@@ -137,7 +137,10 @@ test('server-sent events and a long request survive changes and a reload', async
   for (const server of place.servers) {
     server.answer = (_incoming, response) => {
       response.setHeader('content-type', 'text/event-stream').flushHeaders();
-      open.push((text, ends) => void (ends ? response.end(text) : response.write(text)));
+      open.push((text, ends) => {
+        if (ends) response.end(text);
+        else response.write(text);
+      });
     };
   }
   const outgoing = request({ host: HOST, port: place.router.port, headers: { 'x-user': user } }).end();

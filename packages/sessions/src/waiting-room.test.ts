@@ -29,7 +29,11 @@ test('each slot has its own limit of waiters', async () => {
   const room = new WaitingRoom(() => 0);
   let turned = 0;
   const enter = (slot: number): Promise<void> =>
-    room.until(slot, () => undefined).then((how) => void (turned += how === 'full' ? 1 : 0));
+    room
+      .until(slot, () => undefined)
+      .then((how) => {
+        if (how === 'full') turned += 1;
+      });
   for (let n = 0; n < 500; n += 1) void enter(1);
   await enter(1);
   assert.equal(turned, 1);

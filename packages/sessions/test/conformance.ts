@@ -42,7 +42,9 @@ function session(value: readonly number[]): object {
 /** Whether a promise is still pending after a round trip to the target. */
 async function isPending(target: Target, promise: Promise<unknown>): Promise<boolean> {
   let isOver = false;
-  const over = (): void => void (isOver = true);
+  const over = (): void => {
+    isOver = true;
+  };
   promise.then(over, over);
   for (let n = 0; n < 5; n += 1) await state(target);
   return !isOver;

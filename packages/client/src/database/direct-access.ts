@@ -48,7 +48,9 @@ export function directAccess(app: App, url: string, { env, interrupted }: Target
         },
       );
       // At a prompt, Ctrl-C stops only the running statement.
-      const stop = (): void => void (terminal === undefined && child.kill());
+      const stop = (): void => {
+        if (terminal === undefined) child.kill();
+      };
       interrupted.addEventListener('abort', stop);
       if (child.stdin !== null) stdin?.pipe(child.stdin.on('error', () => undefined));
       child.stdout?.pipe(stdout, { end: false });

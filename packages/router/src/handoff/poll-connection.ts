@@ -50,7 +50,9 @@ export class PollConnection {
     const { hostname, port = 80 } = urlToHttpOptions(this.#url);
     const onread = { buffer: readBuffer, callback: (bytes: number) => this.#read(bytes) };
     const socket = connect({ host: hostname ?? '', port: Number(port), noDelay: true, onread }).unref();
-    const end = (): void => void (this.#open?.socket === socket && this.#close());
+    const end = (): void => {
+      if (this.#open?.socket === socket) this.#close();
+    };
     socket.on('error', end).on('end', end);
     const timer = setTimeout(() => {
       this.#response?.reject(new Error(`no response within ${this.#timeoutMs} ms`));
