@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { migratorUser } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { until } from '@holdfast/testing/command';
 import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { LoadLoop } from '@holdfast/testing/load-loop';

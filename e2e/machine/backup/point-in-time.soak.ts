@@ -4,7 +4,7 @@ import { readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runOperation, type Installation } from '@holdfast/backup';
-import { BackupService } from '@holdfast/backup/process';
+import { BackupService } from '@holdfast/backup/testing';
 import { machineInstallation } from '@holdfast/machine/daemons';
 import { memberFolder } from '@holdfast/machine/drills';
 import type { BackupServer } from '@holdfast/mariadb-ha/backup';

@@ -9,7 +9,8 @@ import { createConnection } from 'mysql2/promise';
 import type { BackupStatus } from '@holdfast/backup/status';
 import { Archive, entryName, FolderStore } from '@holdfast/backup/testing';
 import { connectionOptions } from '@holdfast/mariadb';
-import { EventSplitter, MAGIC } from '@holdfast/mariadb-ha/backup';
+import { BINLOG_MAGIC } from '@holdfast/mariadb-ha/backup';
+import { EventSplitter } from '@holdfast/mariadb-ha/testing';
 import { until } from '@holdfast/testing/command';
 import type { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { readAll, untilRedundant, write } from '@holdfast/machine/testing/database-sql';
@@ -100,7 +101,7 @@ async function forge(folder: string, text: string, other: string): Promise<void>
     const content = await buffer(log);
     if (!content.includes(text)) continue;
     const forged = Buffer.from(content.toString('latin1').replaceAll(text, other), 'latin1');
-    for (const event of new EventSplitter().push(forged.subarray(MAGIC.length)))
+    for (const event of new EventSplitter().push(forged.subarray(BINLOG_MAGIC.length)))
       if (event.includes(other)) event.writeUInt32LE(crc32(event.subarray(0, -4)), event.length - 4);
     const { digest: _, ...header } = entry;
     await archive.store.remove(entryName(number));

@@ -4,9 +4,11 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { connectionOptions, GROUP_CERTIFICATE, makeGroupCertificate } from '@holdfast/mariadb';
 import { query, succeeds } from '../operations/database.ts';
+import { connectionOptions } from '@holdfast/mariadb';
+import { GROUP_CERTIFICATE } from '@holdfast/mariadb-ha/accounts';
 import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { until } from '@holdfast/testing/command';
 import { Wiretap } from './wiretap.ts';
 

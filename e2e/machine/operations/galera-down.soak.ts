@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { memberFolder } from '@holdfast/machine/drills';
-import { withTemporaryServer } from '@holdfast/mariadb/server';
+import { withTemporaryServer } from '@holdfast/mariadb-ha/server';
 import { until } from '@holdfast/testing/command';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { membersOf, untilRedundant, write } from '@holdfast/machine/testing/database-sql';

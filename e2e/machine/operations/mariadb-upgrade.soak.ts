@@ -8,7 +8,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { memberFolder } from '@holdfast/machine/drills';
 import { connectionOptions } from '@holdfast/mariadb';
-import { dataVersion, lastUsedVersion } from '@holdfast/mariadb/server';
+import { lastUsedVersion } from '@holdfast/mariadb-ha/server';
+import { dataVersion } from '@holdfast/mariadb-ha/testing';
 import { until } from '@holdfast/testing/command';
 import { AppFolder, killNow } from '@holdfast/machine/testing/app-folder';
 import {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
-import { givenSettingsFile } from '@holdfast/mariadb/settings';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { readAll, serverPids, untilAll, write } from '@holdfast/machine/testing/database-sql';
+import { givenSettingsFile } from '@holdfast/mariadb-ha/testing';
 import { services } from '@holdfast/testing/services';
 
 const file = (settings: string): string => `name: shop

@@ -1,8 +1,9 @@
 /** Queries the database of an application that runs on this machine. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { generatedSecret } from '@holdfast/machine/testing';
-import { connectionOptions, connectionUrl, migratorUser } from '@holdfast/mariadb';
 import type { AppFolder } from '@holdfast/machine/testing/app-folder';
+import { connectionOptions, connectionUrl } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 
 /** What the query finds, as the migrator may see it. */
 export async function query(app: AppFolder, sql: string): Promise<RowDataPacket[]> {

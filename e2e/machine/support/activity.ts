@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { stringify } from 'yaml';
 import type { Top } from '@holdfast/client/database';
-import { changedQueries, type QueryRanking, type RankedQuery } from '@holdfast/mariadb/activity';
+import { changedQueries, type QueryRanking, type RankedQuery } from '@holdfast/sql-proxy/statistics';
 import { until } from '@holdfast/testing/command';
 import type { Result } from '@holdfast/machine/testing/app-folder';
 

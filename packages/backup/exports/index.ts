@@ -3,27 +3,21 @@ export { NOT_ENDED, type ApplicationState, type UserSecrets } from '../src/archi
 export { compactTime, MANIFEST } from '../src/archive/format.ts';
 export { identitiesIn, identityOf } from '../src/archive/keys.ts';
 export type { ClaimStore } from '../src/archive/writer-claim.ts';
-export { backupProcess, serveControl, type Controlled } from '../src/archiver/control.ts';
 export { DIVERGING, DRILL_TABLE, SECRET_CHANGE } from '../src/drill-table.ts';
 export { hasSecret, type NeededValues } from '../src/find-state.ts';
 export { inspectArchive } from '../src/inspect-archive.ts';
 export type { MigrationFacts } from '../src/installation-operations.ts';
 export type { ArchiveSource, Installation } from '../src/installation.ts';
 export {
-  OPERATIONS,
   runOperation,
   type OperationCalls,
   type OperationName,
   type RequestOf,
-  type RestoreRequest,
-  type RestoreResult,
   type ResultOf,
 } from '../src/operations.ts';
 export type { RestorePlan } from '../src/restore/plan-restore.ts';
 export { parseTarget, sentAt, type RestoreTarget } from '../src/restore/restore-target.ts';
+export { serveOperation } from '../src/serve-operation.ts';
 export { disappeared } from '../src/store/folder-store.ts';
-export type { DrillComparison } from '../src/verify/compare-drill.ts';
-export type { VolumeChoice, VolumesPlan } from '../src/volumes/plan-volumes.ts';
+export type { VolumeChoice } from '../src/volumes/plan-volumes.ts';
 export type { VolumesRequest } from '../src/volumes/restore-volumes.ts';
-export type { VolumeSummary } from '../src/volumes/snapshots/snapshots.ts';
-export type { SnapshotSummary } from '../src/volumes/snapshots/take-snapshot.ts';

@@ -1,3 +1,3 @@
 /** The long-running process that writes or follows the archive. */
-export { BackupService } from '../src/archiver/backup-service.ts';
-export { SiteService } from '../src/site/site-service.ts';
+export type { Controlled } from '../src/archiver/control.ts';
+export { runBackupProcess } from '../src/run-process.ts';

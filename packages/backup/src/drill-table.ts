@@ -1,4 +1,4 @@
-import { DRILL_SCHEMA } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 
 /** The table that `drill restore` writes. */
 export const DRILL_TABLE = `${DRILL_SCHEMA}.restored`;

@@ -1,6 +1,6 @@
 /** What commands tell the user about backups. Pure. */
 import { duration, printable, shellWord, timeText } from '@holdfast/base/text';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */

@@ -154,7 +154,7 @@ test('a large file delays no other file, and snapshots report it as missing unti
   const meanwhile = [await filesAt(bench, time), lacksSince, follower.checked?.until];
   upload.resolve();
   assert.deepEqual(meanwhile, [{ small: 'small' }, before.startedAt, before.startedAt]);
-  await pollUntil(() => follower.hasNews, { interval: 5, signal: t.signal });
+  await pollUntil(() => follower.hasChanges, { interval: 5, signal: t.signal });
   assert.ok((await scan()).startedAt > time);
   assert.deepEqual(await filesAt(bench, time), { large: 'x'.repeat(20), small: 'small' });
 });

@@ -1,6 +1,6 @@
 /** Binary log events and a store in memory, for tests that need no server. */
 import { crc32, deflateSync } from 'node:zlib';
-import { MAGIC, type Transaction } from '@holdfast/mariadb-ha/backup';
+import { BINLOG_MAGIC, type Transaction } from '@holdfast/mariadb-ha/backup';
 import type { Archive } from '../src/archive/archive.ts';
 import type { Leg } from '../src/archive/history.ts';
 import { chainOf, transactionsOf } from '../src/archive/read-log.ts';
@@ -23,7 +23,7 @@ export function logFileStart(before: number): Buffer {
   list.writeUInt32LE(before === 0 ? 0 : 1);
   list.writeUInt32LE(1, 8);
   list.writeBigUInt64LE(BigInt(before), 12);
-  return Buffer.concat([MAGIC, FORMAT, event(163, list)]);
+  return Buffer.concat([BINLOG_MAGIC, FORMAT, event(163, list)]);
 }
 
 /** Returns the events of the transaction `0-1-sequence`, which writes one row. */

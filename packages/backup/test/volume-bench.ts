@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after } from 'node:test';
-import { makeGroupCertificate } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { Archive } from '../src/archive/archive.ts';
 import { identityOf } from '../src/archive/keys.ts';
 import type { Work } from '../src/restore/work.ts';

@@ -13,13 +13,13 @@ import {
 } from '@holdfast/client/database';
 import { preparedAdvice } from './operations/database/lock-waits.ts';
 import { killOperation } from '@holdfast/client/operations';
+import { shortened } from '@holdfast/mariadb/activity';
 import {
   changedQueries,
-  shortened,
   type PlanStep,
   type QueryRanking,
   type RankedQuery,
-} from '@holdfast/mariadb/activity';
+} from '@holdfast/sql-proxy/statistics';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';

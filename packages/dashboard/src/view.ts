@@ -1,7 +1,7 @@
 /** What the dashboard's server sends to its page. */
 import type { Percentiles, Problem, Status, TimelineEvent } from '@holdfast/engine/status';
 import type { FailoverReadiness } from '@holdfast/mariadb-ha/status';
-import type { QueryRanking, RankedQuery } from '@holdfast/mariadb/activity';
+import type { QueryRanking, RankedQuery } from '@holdfast/sql-proxy/statistics';
 
 export interface Snapshot {
   /** When it was collected, in ms since the epoch. */

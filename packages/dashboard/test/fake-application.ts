@@ -11,8 +11,9 @@ import type {
 } from '@holdfast/engine/status';
 import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
 import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
-import type { RankedQuery, ServerConnection } from '@holdfast/mariadb/activity';
+import type { ServerConnection } from '@holdfast/mariadb/activity';
 import { appFromData } from '@holdfast/spec/parse';
+import type { RankedQuery } from '@holdfast/sql-proxy/statistics';
 import { serveDashboard, type Dashboard } from '../src/server.ts';
 
 const MINUTE = 60_000;

@@ -1,14 +1,8 @@
 /** Stores signed checkpoints, and checks a log against them. */
 export { checkpointFolder } from '../src/checkpoint-folder.ts';
 export { replaceAll, type CheckpointChange, type CheckpointStore } from '../src/checkpoint-store.ts';
-export {
-  openCheckpoint,
-  parseCheckpoint,
-  signingKey,
-  verifierKey,
-  type Checkpoint,
-} from '../src/checkpoint.ts';
-export { lostReceipts, REPAIR, whatChanged, type Divergence } from '../src/divergence.ts';
+export { parseCheckpoint } from '../src/checkpoint.ts';
+export { lostReceipts, REPAIR_ADVICE, whatChanged, type Divergence } from '../src/divergence.ts';
 export { readExport } from '../src/exported-log.ts';
 export { LogCheck } from '../src/log-check.ts';
-export { isOriginOf } from '../src/origin.ts';
+export { startCheck } from '../src/start-check.ts';

@@ -17,7 +17,7 @@ export interface Divergence {
 /** A log was truncated or altered. Only an operator can decide how to continue. */
 export class LogChanged extends OperationError {}
 
-export const REPAIR =
+export const REPAIR_ADVICE =
   "repair the log's rows in the tables holdfast_ledger_*, which contradict each other, or delete all of them";
 
 export function whatChanged({ log, had, has }: Divergence): string {
@@ -40,7 +40,7 @@ export function lostReceipts({ had, has, time }: Divergence): string {
 export function haltReason(first: Divergence, others: number, place: string): string {
   const more = others === 0 ? '' : ` The same holds for ${counted(others, 'other log')}.`;
   const otherwise = first.isDamaged
-    ? `Or ${REPAIR}, and then`
+    ? `Or ${REPAIR_ADVICE}, and then`
     : `Or give up what is missing (${lostReceipts(first)}), and`;
   return (
     `${whatChanged(first)}.${more} Nothing is appended or signed. Bring back the database that has the entries. ` +

@@ -31,7 +31,10 @@ export async function readExport(
 
 async function* decoded(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
-  for await (const chunk of chunks) yield (decoder ??= textDecoder(chunk)).decode(chunk, { stream: true });
+  for await (const chunk of chunks) {
+    decoder ??= textDecoder(chunk);
+    yield decoder.decode(chunk, { stream: true });
+  }
   yield decoder?.decode() ?? '';
 }
 

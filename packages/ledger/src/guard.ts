@@ -40,7 +40,7 @@ export class LogGuard {
   readonly #unsaved = new Set<string>();
   #hasChecked = false;
   /** Serializes checks and saves. */
-  readonly #inTurn = pLimit(1);
+  readonly #serially = pLimit(1);
   #nextSave: Promise<void> | undefined;
   #savedAt = -Infinity;
   #nextCheck: PromiseWithResolvers<readonly Divergence[]> | undefined;
@@ -77,7 +77,7 @@ export class LogGuard {
     this.#nextCheck = undefined;
     // With the acknowledged entries in the store, a later process also knows which receipts are lost.
     await this.save().catch(() => undefined);
-    const comparison = this.#inTurn(() => this.#compare(reader));
+    const comparison = this.#serially(() => this.#compare(reader));
     requested?.resolve(comparison);
     const diverged = await comparison;
     const [first] = diverged;
@@ -112,7 +112,7 @@ export class LogGuard {
 
   /** Stores the checkpoints of the logs that have grown. Callers that wait at the same time share one write. */
   save(): Promise<void> {
-    this.#nextSave ??= this.#inTurn(async () => {
+    this.#nextSave ??= this.#serially(async () => {
       const gap = this.#savedAt + this.#store.saveGapMs - performance.now();
       if (gap > 0 && this.#unsaved.size > 0) await sleep(gap);
       this.#nextSave = undefined;

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '@holdfast/mariadb';
 import { writeProxyFiles } from '@holdfast/mariadb-ha/cluster';
-import { startTool } from '@holdfast/mariadb/server';
+import { startTool } from '@holdfast/mariadb-ha/server';
 import { ReplicatedDatabase } from '@holdfast/mariadb-ha/testing/replicated';
 import { startGalera } from '@holdfast/migrator/testing/galera';
 import { startCuttingProxy } from '@holdfast/migrator/testing/cutting-proxy';
@@ -52,7 +52,7 @@ async function drill(
   return entries;
 }
 
-/** Runs the drill on managed servers, where every connection leads to the primary. database/faults.soak.ts has a managed Galera cluster. */
+/** Runs the drill on managed servers, where every connection leads to the primary. packages/mariadb-ha/test/faults.soak.ts has a managed Galera cluster. */
 async function drillOwn(): Promise<number> {
   await using database = await ReplicatedDatabase.create();
   for (const { id } of database.members) database.start(id);

@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import type { MemberStatus } from '@holdfast/engine/status';
-import { adminUser, connectionUrl, isPausedByCopy, migratorUser } from '@holdfast/mariadb';
+import { connectionUrl, isPausedByCopy } from '@holdfast/mariadb';
+import { adminUser, migratorUser } from '@holdfast/mariadb/accounts';
 import { until } from '@holdfast/testing/command';
 import type { AppFolder } from './app-folder.ts';
 

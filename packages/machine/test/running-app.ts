@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { adminUser } from '@holdfast/mariadb';
 import type { AppFolder } from './app-folder.ts';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import { askAs } from '@holdfast/router/testing/load';
 import { LoadLoop } from '@holdfast/testing/load-loop';
 

@@ -2,12 +2,10 @@
 export { membersUpdate } from '../src/cluster/added-members.ts';
 export { historyFile } from '../src/cluster/agent-server.ts';
 export { FileLeaseStore } from '../src/cluster/file-lease-store.ts';
-export type { Coordination, LeaseStore } from '../src/cluster/lease-store.ts';
+export type { LeaseStore } from '../src/cluster/lease-store.ts';
 export {
   awaitsChoice,
-  commitsAlone,
-  failedOverAt,
-  failedOverFrom,
+  failoverStatus,
   NO_LEASE,
   parseLease,
   topologyOf,
@@ -16,7 +14,7 @@ export {
 } from '../src/cluster/lease.ts';
 export type { MemberSettings } from '../src/cluster/member-settings.ts';
 export type { MemberState } from '../src/cluster/member.ts';
-export { addressCommands, addServerCommands } from '../src/cluster/proxy-config.ts';
+export { addMemberCommands } from '../src/cluster/proxy-config.ts';
 export { writeProxyFiles } from '../src/cluster/proxy-files.ts';
 export { checkResize, type ResizeDecision } from '../src/cluster/resize-check.ts';
 export { takeDonorLock } from '../src/galera/donor-lock.ts';

@@ -3,13 +3,6 @@ export { agentStateSchema, type AgentState } from '../src/agent/agent-state.ts';
 export { failoverReadiness, type FailoverReadiness } from '../src/cluster/failover-readiness.ts';
 export { outageText } from '../src/cluster/outage.ts';
 export { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../src/cluster/restart-order.ts';
-export {
-  EVENT_HOLD_FILE,
-  eventHoldFile,
-  eventHoldOf,
-  mustConfirm,
-  readEventHold,
-} from '../src/events/event-hold.ts';
 export { isRecentConflict } from '../src/galera/wsrep-status.ts';
 export { needsOperator } from '../src/recovery/data-report.ts';
 export { isDataLost } from '../src/recovery/lost-data.ts';

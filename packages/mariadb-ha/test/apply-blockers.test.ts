@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { ServerSession } from '@holdfast/mariadb/server';
 import { ApplyBlockers } from '../src/replication/apply-blockers.ts';
 import { lockHolders } from '../src/replication/lock-holders.ts';
 import { testAccounts, type TestServer } from './mariadb.ts';
 import { startReplicated, type ReplicatedServers } from './replicated-mariadb.ts';
+import { ServerSession } from '@holdfast/mariadb';
 import { until } from '@holdfast/testing/command';
 
 const TIMEOUT = 60_000;

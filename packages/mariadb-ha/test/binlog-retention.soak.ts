@@ -4,12 +4,12 @@ import { statSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ServerSession } from '@holdfast/mariadb/server';
 import { volumeOf } from '../src/server/volume.ts';
 import { binlogsIn } from '../src/storage/disk-watch.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
+import { ServerSession } from '@holdfast/mariadb';
 import { until } from '@holdfast/testing/command';
 import { whileDown } from './volumes.ts';
 

@@ -1,6 +1,7 @@
 /** The checksums of rows and definitions, on a real server: the smallest change is found, and ranges cover each row once. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { ServerSession } from '@holdfast/mariadb';
 import {
   checksumOf,
   COMPARING_SESSION,
@@ -13,7 +14,6 @@ import {
   tableDefinition,
   type ComparedTable,
 } from '@holdfast/mariadb/compare';
-import { ServerSession } from '@holdfast/mariadb/server';
 import { startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 
 let server: TestServer;

@@ -10,17 +10,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { requireProgram } from '@holdfast/base/processes';
-import {
-  accountsSql,
-  adminUser,
-  connectionUrl,
-  probeDatabase,
-  type DatabaseAccounts,
-} from '@holdfast/mariadb';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../src/server/data-folder.ts';
 import { serverConfig, type ServerConfig } from '../src/server/server-config.ts';
+import { connectionUrl, probeDatabase } from '@holdfast/mariadb';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import { keepLog } from '@holdfast/testing/kept-logs';
 import { freePort } from '@holdfast/testing/free-port';
+import { accountsSql } from '../src/accounts/accounts-sql.ts';
+import type { DatabaseAccounts } from '../src/accounts/database-accounts.ts';
 
 export interface TestServer {
   /** The server's own folder. */

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { requireProgram } from '@holdfast/base/processes';
-import { programVersion } from '@holdfast/mariadb/server';
+import { programVersion } from '@holdfast/mariadb/installation';
 import { passWith } from '@holdfast/testing/other-programs';
 import { newerMariadb, secondMariadb } from '@holdfast/testing/second-mariadb';
 

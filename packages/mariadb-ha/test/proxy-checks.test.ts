@@ -7,10 +7,10 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { startTool } from '@holdfast/mariadb/server';
 import { writeProxyFiles } from '../src/cluster/proxy-files.ts';
 import { freePort } from '@holdfast/testing/free-port';
 import { eventually, haproxyBinary, HOST } from '@holdfast/router/testing/haproxy';
+import { startTool } from '../src/programs/tools.ts';
 
 /** An agent's response to a path. `lost` fails that one check without a response. */
 type Response = number | 'lost';

@@ -12,11 +12,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { RuntimeSocket } from '@holdfast/base/haproxy';
-import { startTool } from '@holdfast/mariadb/server';
 import { addressCommands, type ProxySpec } from '../src/cluster/proxy-config.ts';
 import { writeProxyFiles } from '../src/cluster/proxy-files.ts';
 import { freePort } from '@holdfast/testing/free-port';
 import { eventually, haproxyBinary, HOST } from '@holdfast/router/testing/haproxy';
+import { startTool } from '../src/programs/tools.ts';
 
 const PRIMARY = 'db-2';
 const NOBODY = '';

@@ -5,14 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
-import { connectionUrl, GROUP_CERTIFICATE, makeGroupCertificate } from '@holdfast/mariadb';
-import type { SeveralServers } from '@holdfast/mariadb/options';
 import { FileLeaseStore } from '../src/cluster/file-lease-store.ts';
 import type { DatabaseLease } from '../src/cluster/lease.ts';
 import type { MemberState } from '../src/cluster/member.ts';
+import { connectionUrl } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
+import type { SeveralServers } from '@holdfast/mariadb/options';
 import { keepLog } from '@holdfast/testing/kept-logs';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
 import { startVerb, until, type Verb } from '@holdfast/testing/command';
+import { GROUP_CERTIFICATE } from '../src/accounts/database-accounts.ts';
 
 const RESTART_AFTER = 500;
 const SERVICE = 'holdfast-service-app';

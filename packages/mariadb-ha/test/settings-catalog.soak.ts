@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { UserError } from '@holdfast/base';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import { withTemporaryServer } from '@holdfast/mariadb/server';
-import { checkSettings } from '@holdfast/mariadb/settings';
-import { needsRestart, setVariables } from '@holdfast/mariadb/testing';
 import { nameRefusal, refusedSettings } from '@holdfast/spec/testing';
 import { COMMONLY_TUNED } from './commonly-tuned.ts';
 import { ALL_SERIES, InstalledMariadb } from '@holdfast/testing/installed-mariadb';
+import { withTemporaryServer } from '../src/programs/temporary-server.ts';
+import { checkSettings } from '../src/settings/check-settings.ts';
+import { needsRestart } from '../src/settings/restart-settings.ts';
+import { setVariables } from '../src/settings/set-variables.ts';
 
 /** The variables that have a global value, and can be set in some way. */
 const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed, VARIABLE_TYPE AS type

@@ -7,19 +7,16 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '@holdfast/base';
-import { makeTables } from '@holdfast/ledger/testing';
-import {
-  connectionOptions,
-  localHosts,
-  probeDatabase,
-  SYNC_TABLE_PRIVILEGES,
-  tablePrivilegesSql,
-} from '@holdfast/mariadb';
-import { ledgerTables } from '@holdfast/mariadb/tables';
 import { initialiseDataFolder } from '../src/server/data-folder.ts';
+import { makeTables } from '@holdfast/ledger/testing';
+import { connectionOptions, probeDatabase } from '@holdfast/mariadb';
+import { SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb/accounts';
+import { ledgerTables } from '@holdfast/mariadb/tables';
 import { freePort } from '@holdfast/testing/free-port';
 import { databaseAnswers, startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 import { assertOrderAndTime } from './order-and-time.ts';
+import { localHosts } from '../src/accounts/database-accounts.ts';
+import { tablePrivilegesSql } from '../src/accounts/table-privileges.ts';
 
 const searchPath = process.env['PATH'] ?? '';
 const never = new AbortController().signal;

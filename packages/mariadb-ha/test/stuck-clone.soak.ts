@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ServerSession } from '@holdfast/mariadb/server';
 import { guardDonor } from '../src/galera/hung-donor.ts';
 import type { MemberServer } from '../src/cluster/member.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
+import { ServerSession } from '@holdfast/mariadb';
 import { until } from '@holdfast/testing/command';
 
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };

@@ -10,22 +10,13 @@ export {
 export {
   comparedTable,
   isNumber,
-  qualifiedName,
   withPeriod,
   type Column,
   type ComparedTable,
   type ListedTable,
-  type TableName,
 } from '../src/compare/compared-table.ts';
 export { describeRange, type KeyRange } from '../src/compare/key-range.ts';
-export {
-  DATABASE_QUERY,
-  eventQuery,
-  ROUTINE_QUERIES,
-  TRIGGER_QUERY,
-  VIEW_QUERY,
-} from '../src/compare/object-queries.ts';
-export { inPlainMode, PLAIN_MODE } from '../src/compare/plain-output.ts';
+export { objectQueries } from '../src/compare/object-queries.ts';
 export {
   columnOf,
   describeTable,

@@ -1,11 +1,6 @@
 /** What a database can be asked to be. The parser imports it, so it stays free of heavy code. */
-export type { DeclaredAccount } from '../src/options.ts';
+export type { DeclaredAccount, LimitOptions } from '../src/options.ts';
 export { requireSameName } from '../src/same-name.ts';
-export {
-  namesLike,
-  settingName,
-  settingNumber,
-  type DatabaseSettings,
-} from '../src/settings/setting-notation.ts';
+export { namesLike, settingName, settingNumber, type DatabaseSettings } from '../src/setting-notation.ts';
 export { hasSeveralServers, type SeveralServers } from '../src/several-servers.ts';
 export { isFreeDatabaseName } from '../src/system-databases.ts';

@@ -1,10 +1,9 @@
 /** Holdfast's own tables, and which of the user's tables are safe. */
 export {
   erase,
+  ERASURE_PROCEDURE,
   erasureIn,
-  erasureSql,
   erasureStatement,
-  keepingStatements,
   MINIMAL_IMAGE,
   type Erasure,
 } from '../src/erasure.ts';
@@ -29,14 +28,7 @@ export {
   RELEASE_HOLD,
 } from '../src/migration-hold.ts';
 export { copyTable, leaseTable, othersTable, ownTables } from '../src/own-tables.ts';
-export { ENFORCE_INNODB, EXEMPT_SERVICES } from '../src/tables/enforce-innodb.ts';
-export {
-  TOLERATE_MEMORY_TABLES,
-  tolerateMemoryTable,
-  tolerateMemoryTables,
-} from '../src/tables/memory-tables.ts';
 export { tablesIn, tablesQuery } from '../src/tables/read-tables.ts';
-export { storedTables } from '../src/tables/stored-tables.ts';
 export {
   changeRefusal,
   definedTable,

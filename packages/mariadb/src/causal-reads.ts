@@ -3,9 +3,6 @@ import type { Connection } from 'mysql2/promise';
 import { errorNumber } from './server-error.ts';
 import { timedQuery } from './timed-query.ts';
 
-/** The value of `wsrep_sync_wait` that covers every kind of statement. */
-export const ALL_STATEMENTS = 15;
-
 const UNKNOWN_VARIABLE = 1193;
 
 /** Holdfast's own sessions opt out, because they must also get a response from a server that lags or has lost quorum. */

@@ -5,11 +5,9 @@
  * `binlog_row_image = NOBLOB` for the whole server is no alternative: with it, MariaDB 10.11 leaves other values on a replica
  * after REPLACE, and in the history of system-versioned tables.
  */
-import type { AccountHosts } from './accounts.ts';
 import { entryTable, itemTable } from './ledger-tables.ts';
-import { migratorProcedure } from './table-privileges.ts';
 
-const PROCEDURE = 'mysql.holdfast_log_no_values';
+export const ERASURE_PROCEDURE = 'mysql.holdfast_log_no_values';
 
 /** Galera replicates only rows, so there the row image is reduced to the primary key and the new values. */
 export const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
@@ -21,7 +19,7 @@ export const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
 const BEFORE_ERASURE: readonly string[] = [
   // InnoDB cannot log a statement under READ COMMITTED, which `database.settings` may make the default.
   'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ',
-  `CALL ${PROCEDURE}()`,
+  `CALL ${ERASURE_PROCEDURE}()`,
   MINIMAL_IMAGE,
 ];
 
@@ -64,21 +62,4 @@ export function erasureIn(statement: string): Erasure | undefined {
   return log === undefined || hash === undefined
     ? undefined
     : { log: Buffer.from(log, 'hex').toString(), seq: Number(seq), hash };
-}
-
-export function erasureSql(hosts: AccountHosts): string[] {
-  return migratorProcedure(
-    PROCEDURE,
-    `BEGIN ${MINIMAL_IMAGE}; IF NOT @@GLOBAL.wsrep_on THEN SET SESSION binlog_format = STATEMENT; END IF; END`,
-    hosts,
-  );
-}
-
-/**
- * Wraps a statement that starts a replica's applier threads. They copy the global format when they start, and with MIXED they
- * log a statement as a statement and rows as rows. The server runs this to its end even if the agent's connection breaks.
- */
-export function keepingStatements(start: string): string {
-  const restore = 'SET GLOBAL binlog_format = ROW';
-  return `BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ${restore}; RESIGNAL; END; SET GLOBAL binlog_format = MIXED; ${start}; ${restore}; END`;
 }

@@ -5,9 +5,6 @@
  */
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 
-/** The name of the file with the key and the certificate, which is stored beside the accounts. */
-export const GROUP_CERTIFICATE = 'group.pem';
-
 /** ASN.1 tags. */
 const SEQUENCE = 0x30;
 const SET = 0x31;

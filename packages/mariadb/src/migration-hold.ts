@@ -2,7 +2,7 @@
  * Holds the migrations after a restore, so that the next run does not repeat the statement that the restore has undone. The hold
  * is a table in the restored data, so it begins exactly when that data is used.
  */
-import { hexText } from './accounts.ts';
+import { hexText } from './sql/quote.ts';
 
 /** The migrations' journal. A restore that undoes a write to it has undone a migration. */
 export const journalTable = 'holdfast_migration';

@@ -1,5 +1,5 @@
 /** The options from which a server's accounts and their limits are derived. */
-import type { DatabaseSettings } from './settings/setting-notation.ts';
+import type { DatabaseSettings } from './setting-notation.ts';
 
 /** The account of a person or a tool. */
 export interface DeclaredAccount {

@@ -2,7 +2,7 @@
 import { ledgerTables } from './ledger-tables.ts';
 import { holdTable, journalTable } from './migration-hold.ts';
 
-/** The migration lease. See lease.ts. */
+/** The migration lease. See locks/lease.ts in @holdfast/migrator. */
 export const leaseTable = 'holdfast_migration_lease';
 
 /** The objects that belong to other applications. See foreign-objects.ts. */

@@ -1,5 +1,5 @@
 /** Lists a server's prepared XA transactions, which keep their locks until somebody commits them or rolls them back. */
-import type { ServerSession } from './server/server-session.ts';
+import type { ServerSession } from './server-session.ts';
 
 /** Returns each id as `XA COMMIT` takes it. An id is any bytes, so only hex is safe in SQL and in a shell. */
 export async function preparedTransactions(session: ServerSession): Promise<string[]> {

@@ -2,8 +2,12 @@
 import { createConnection } from 'mysql2/promise';
 import { migratorUser } from './accounts.ts';
 import { connectionOptions, parseConnectionUrl } from './connection-url.ts';
-import { SYNC_TABLE_PRIVILEGES } from './table-privileges.ts';
 import { timedQuery } from './timed-query.ts';
+
+export const PRIVILEGES_PROCEDURE = 'mysql.holdfast_table_rights';
+
+/** Grants the privileges for the tables that exist now. */
+export const SYNC_TABLE_PRIVILEGES = `CALL ${PRIVILEGES_PROCEDURE}()`;
 
 /** The timeout for connecting and for the call, in ms. */
 const TIMEOUT = 5_000;

@@ -5,10 +5,10 @@
  */
 
 import { OperationError, UserError } from '@holdfast/base';
-import { waitUntil, type ReportWait } from '@holdfast/mariadb';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationSet } from './files/migration-set.ts';
 import { migrationStatus, type MigrationStatus } from './migration-status.ts';
+import { waitUntil, type ReportWait } from './connection/wait-for-database.ts';
 
 export interface MigrationWait {
   /** The database's URL, with any account that may read. See connection-url.ts. */
@@ -83,7 +83,7 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
         return describeFailure(verdict.problem);
     }
   };
-  await waitUntil({ ...wait, look: poll, waiting: reportingFailuresOnce(waiting) });
+  await waitUntil({ ...wait, poll, waiting: reportingFailuresOnce(waiting) });
 }
 
 const FAILURE = 'a migration failed: ';

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { requireProgram } from '@holdfast/base/processes';
-import { connectionOptions } from '@holdfast/mariadb';
-import { programVersion } from '@holdfast/mariadb/server';
+import { programVersion } from '@holdfast/mariadb/installation';
 import type { MigrationSet } from '../src/files/migration-set.ts';
 import type { MigrationProgress } from '../src/progress.ts';
 import type { ReleasePhase } from '../src/release-phase.ts';
@@ -14,6 +13,7 @@ import { runMigrations, type MigrationReport } from '../src/run/run.ts';
 import type { ShadowSettings } from '../src/shadow/perform-dry-run.ts';
 import { parseMigrations } from '../src/files/source.ts';
 import { prepareForeignObjects, readObjectNames, writeForeignObjects } from '../src/adopt/foreign-objects.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 
 /** Starts a server that all tests of the calling file share. */

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RowDataPacket } from 'mysql2/promise';
-import { definedTable, storedTables, tablesIn, tablesQuery } from '@holdfast/mariadb/tables';
 import { readSchema } from '../src/schema/fingerprint.ts';
 import { lintMigrations } from '../src/lint/lint-migrations.ts';
 import { describeProgress } from '../src/progress.ts';
 import { verifySchema } from '../src/verify.ts';
+import { storedTables } from '@holdfast/mariadb-ha/server';
+import { definedTable, tablesIn, tablesQuery } from '@holdfast/mariadb/tables';
 import { startVerb } from '@holdfast/testing/command';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, sharedServer, withDatabase } from './support.ts';

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { makeGroupCertificate } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import {
   asksForTls,
   authSwitchPayload,

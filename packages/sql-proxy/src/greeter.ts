@@ -4,7 +4,7 @@
  */
 import type { ConnectionIds } from './connection-ids.ts';
 import { newScramble, type Greeting } from './protocol/handshake.ts';
-import type { Role } from './routing/news.ts';
+import type { Role } from './routing/routing-update.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { SessionHost } from './session-host.ts';
 
@@ -42,8 +42,13 @@ export class Greeter {
       if (next === undefined) return;
       server = next;
       next.greeting.then(
-        (greeting) => resolve({ greeting: (this.#last = greeting), server: next }),
-        (error: unknown) => void (next.isOpen && reject(error)),
+        (greeting) => {
+          this.#last = greeting;
+          resolve({ greeting, server: next });
+        },
+        (error: unknown) => {
+          if (next.isOpen) reject(error);
+        },
       );
     };
     this.#attempts.add(attempt);
@@ -51,7 +56,8 @@ export class Greeter {
     attempt();
     let welcome: Welcome | undefined;
     try {
-      return (welcome = await promise);
+      welcome = await promise;
+      return welcome;
     } finally {
       this.#attempts.delete(attempt);
       waiting.remove(attempt);

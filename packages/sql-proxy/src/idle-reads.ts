@@ -40,7 +40,10 @@ export class IdleReads {
   async #onIdle(): Promise<void> {
     const { state, hasHidingCode, onDue } = this.#options;
     if (!state().hasRun || state().isInTransaction) return;
-    if (this.#options.clock() - this.#readAt < TIMING.between) return void this.#timer?.refresh();
+    if (this.#options.clock() - this.#readAt < TIMING.between) {
+      this.#timer?.refresh();
+      return;
+    }
     const isSuspect = state().knowledge !== 'exact' || state().held !== undefined;
     this.#isDue = isSuspect || (await hasHidingCode());
     if (this.#isDue) onDue();

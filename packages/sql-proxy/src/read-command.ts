@@ -1,5 +1,5 @@
 /** Finds out what a client's command is about. Pure. */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { softened } from './kill-text.ts';
 import { isWhole } from './protocol/client-input.ts';
 import { command, COMMAND, HEADER, ProtocolError } from './protocol/packets.ts';

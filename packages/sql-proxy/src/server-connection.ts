@@ -112,7 +112,7 @@ export class ServerConnection {
     let timer: NodeJS.Timeout | undefined;
     const open = (patience: number): void => {
       if (this.#lost !== undefined) return;
-      const address = { host: this.route.host, port: this.route.news?.port ?? 0 };
+      const address = { host: this.route.host, port: this.route.update?.port ?? 0 };
       const options = { ...address, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE };
       this.#socket.destroy();
       this.#socket = this.#watch(connect({ ...options, onread: this.#reading() }));
@@ -194,7 +194,8 @@ export class ServerConnection {
     if (!this.#options.isEncrypted) return packet(1, loginPayload(login, token, false));
     if (((await this.greeting).capabilities & CAPABILITY.ssl) === 0) throw SERVER_LACKS_TLS;
     const tls = await import('node:tls');
-    const secureContext = (clientContext ??= tls.createSecureContext({ ca: [] }));
+    clientContext ??= tls.createSecureContext({ ca: [] });
+    const secureContext = clientContext;
     if (this.#lost !== undefined) throw new ServerLost(this.#lost);
     this.write(packet(1, loginHead(login, true)));
     // Node gives a socket that it upgrades to TLS no buffers of the caller's.
@@ -303,9 +304,14 @@ export class ServerConnection {
           length += bytes.length;
           if (length > LONGEST_OWN_RESPONSE) this.cut('a response is too long');
         },
-        onResult: (last) => void (result = last),
+        onResult: (last) => {
+          result = last;
+        },
         onPrepared: (id) => (statement === undefined ? id : this.statements.add(statement, id)),
-        onError: (error) => (isFarewell(error) ? this.cut(error.message) : void (failure = error)),
+        onError: (error) => {
+          if (isFarewell(error)) this.cut(error.message);
+          else failure = error;
+        },
         onEnd: () => {
           this.#pending.delete(reject);
           if (failure === undefined) resolve({ result, bytes: Buffer.concat(parts) });

@@ -1,5 +1,5 @@
 /** A session's connection to its current server, and what the routes allow it to do there. */
-import type { Role } from './routing/news.ts';
+import type { Role } from './routing/routing-update.ts';
 import type { Verdict } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { ServerConnection } from './server-connection.ts';

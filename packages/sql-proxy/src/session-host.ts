@@ -2,7 +2,7 @@
 import type { Passwords } from './client-login.ts';
 import type { ConnectionIds } from './connection-ids.ts';
 import type { Login } from './protocol/handshake.ts';
-import type { Role } from './routing/news.ts';
+import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { RunningCommand } from './running-command.ts';

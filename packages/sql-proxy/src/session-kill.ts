@@ -97,7 +97,10 @@ async function killOn(
   host: SessionHost,
 ): Promise<void> {
   const sql = killSql(kill, victim.id);
-  if (killer.server?.route === victim.route) return void (await killer.server.query(sql));
+  if (killer.server?.route === victim.route) {
+    await killer.server.query(sql);
+    return;
+  }
   try {
     await withOwnConnection(host, killer, victim.route, (other) => other.query(sql));
   } catch (error) {

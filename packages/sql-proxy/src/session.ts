@@ -3,7 +3,7 @@
  * current one, and is called whenever the client, the server or the routes have changed.
  */
 import { messageOf } from '@holdfast/base';
-import { migratorUser } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { approvalFor } from './approve-command.ts';
 import { ClientConnection } from './client-connection.ts';
 import { authenticate, LoginRefused, type Admission, type ClientLogin } from './client-login.ts';
@@ -26,7 +26,7 @@ import {
 } from './protocol/packets.ts';
 import { CannotContinue, INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
 import { CommandReader, type ClientCommand } from './read-command.ts';
-import type { Role } from './routing/news.ts';
+import type { Role } from './routing/routing-update.ts';
 import type { Route, Verdict } from './routing/route-table.ts';
 import { RunningCommand, type CommandOwner } from './running-command.ts';
 import { retriesFor } from './schema-change-retries.ts';
@@ -48,8 +48,8 @@ export interface SessionStart {
 }
 
 const NO_RESPONSE = Buffer.alloc(0);
-/** These do not depend on a transaction, so the next command is the one that is told of its rollback. */
-const BESIDE_TRANSACTION = new Set<number>([
+/** These commands do not depend on a transaction. After a rollback they run as usual, and a later command gets the error. */
+const INDEPENDENT_OF_TRANSACTION = new Set<number>([
   COMMAND.prepare,
   COMMAND.statistics,
   COMMAND.resetStatement,
@@ -121,7 +121,7 @@ export class Session implements SessionView, CommandOwner {
       this.#phase.kind === 'running' &&
       this.#isOnlyReading &&
       performance.now() - this.#phase.running.startedAt > SHORT_READ;
-    return verdict !== 'use' && verdict !== 'improve' && !(isLongRead && route.news?.keepsReads === true);
+    return verdict !== 'use' && verdict !== 'improve' && !(isLongRead && route.update?.keepsReads === true);
   }
 
   /** Called when the routes may have changed. */
@@ -231,7 +231,7 @@ export class Session implements SessionView, CommandOwner {
     if (this.client.hasEnded) this.close();
   }
 
-  /** A client that has left with nothing more to run is not waited for. Its server then does what it does for any client that has gone. */
+  /** Closes the session if its client has disconnected and left nothing to run. The server then sees an ordinary disconnect. */
   #closeIfAbandoned(): void {
     const hasMore = this.client.input.size > 0 || forClient(this.#phase).kind === 'waiting';
     if (!hasMore || this.#link?.hasState !== true) this.#closeIfEnded();
@@ -342,7 +342,7 @@ export class Session implements SessionView, CommandOwner {
     if (this.#has(CAPABILITY.compress)) this.client.compress();
   }
 
-  /** @returns whether the command is done, or under way */
+  /** Handles a command that needs no server, and returns whether it was such a command. */
   #handleWithoutServer(command: ClientCommand): boolean {
     const { code, statement } = command;
     if (code === COMMAND.quit) this.close();
@@ -357,9 +357,12 @@ export class Session implements SessionView, CommandOwner {
     return true;
   }
 
-  /** Some drivers skip a `COMMIT` if the status shows no transaction, so a ping still shows it. */
+  /**
+   * Tells the client that its transaction was rolled back, and returns whether that has answered the command. Some drivers skip a
+   * `COMMIT` if the status shows no transaction, so a ping still shows one.
+   */
   #tellOfRollback({ code, traits }: ClientCommand): boolean {
-    if (BESIDE_TRANSACTION.has(code)) return false;
+    if (INDEPENDENT_OF_TRANSACTION.has(code)) return false;
     if (code === COMMAND.ping) {
       this.#answer(okPacket(1, this.state.status));
       return true;
@@ -389,7 +392,7 @@ export class Session implements SessionView, CommandOwner {
     else this.#answer(errorPacket(1, error));
   }
 
-  /** The session has waited too long. It stays only if the error is all that the client needs to know. */
+  /** Fails a command that has waited too long for a server. The session stays open only if it has no open work that is lost with it. */
   #giveUp(error: ServerError): void {
     const phase = forClient(this.#phase);
     const staysUsable =
@@ -465,7 +468,7 @@ export class Session implements SessionView, CommandOwner {
     queueMicrotask(() => this.advance());
   }
 
-  /** @param reason is logged and counted, if the proxy closes the connection on its own account */
+  /** @param reason is logged and counted. It is given only if the proxy itself decides to close the connection. */
   close(reason?: string, isForChange = false): void {
     if (this.#phase.kind === 'closed') return;
     if (reason !== undefined) this.#host.count(isForChange ? 'closed' : 'failed', this, reason);

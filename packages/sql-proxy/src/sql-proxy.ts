@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { Log } from '@holdfast/base';
-import { serviceOf } from '@holdfast/mariadb';
+import { pollUntil, type Log } from '@holdfast/base';
+import { serviceOf } from '@holdfast/mariadb/accounts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { Greeter } from './greeter.ts';
@@ -13,7 +13,7 @@ import { MigratorReserve } from './migrator-reserve.ts';
 import { HidingCode } from './moving/hiding-code.ts';
 import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
-import type { Role } from './routing/news.ts';
+import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { RunningCommand } from './running-command.ts';
@@ -24,6 +24,7 @@ import { StatementBudget } from './statement-budget.ts';
 import { examineStatement } from './statistics/examine-statement.ts';
 import { StatementRecorder, type RecorderOptions } from './statistics/statement-recorder.ts';
 import { WaitingRoom } from './waiting-room.ts';
+import { DRAIN_TIMING } from './routing/update-feed.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -115,10 +116,10 @@ export class SqlProxy implements SessionHost {
   /** @returns the port */
   async listen(role: Role, host: string, port: number): Promise<number> {
     // Pipelined commands are still run after the client has finished sending.
-    const listener = createServer(
-      { noDelay: true, allowHalfOpen: true },
-      (socket) => void (this.#isProbe(socket) ? socket.destroy() : this.#accept(socket, role)),
-    );
+    const listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+      if (this.#isProbe(socket)) socket.destroy();
+      else void this.#accept(socket, role);
+    });
     this.#listeners.push(listener);
     await once(listener.listen({ host, port, backlog: 4_096 }), 'listening');
     listener.on('error', (error) => this.#options.log(`can't accept a connection: ${error.message}`, 'warn'));
@@ -145,6 +146,12 @@ export class SqlProxy implements SessionHost {
     return [...this.#probes].some(
       (one) => one.localPort === remotePort && one.localAddress === remoteAddress,
     );
+  }
+
+  /** Resolves when no session has a server any more, or when the time for a drain is over. */
+  async untilSessionsLeft(): Promise<void> {
+    const haveLeft = (): boolean => this.sessions.every(({ server }) => server === undefined);
+    await pollUntil(haveLeft, { interval: DRAIN_TIMING.poll, timeout: DRAIN_TIMING.limit });
   }
 
   close(): void {
@@ -194,7 +201,10 @@ export class SqlProxy implements SessionHost {
   #refuse({ socket }: ClientLogin, error: unknown): void {
     if (error instanceof LoginRefused)
       this.#options.log(`refuses a login: ${JSON.stringify(error.message)}`, 'warn');
-    if (!(error instanceof ServerError)) return void socket.destroy();
+    if (!(error instanceof ServerError)) {
+      socket.destroy();
+      return;
+    }
     socket.write(errorPacket(error instanceof LoginRefused ? error.sequence : 0, error));
     socket.destroySoon();
   }

@@ -1,16 +1,17 @@
 /** A real server behind the SQL proxy, which runs in the test's process. A move takes the sessions to new connections of that server. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions } from '@holdfast/mariadb';
-import { QueryStore, type StatementReport } from '@holdfast/mariadb/activity';
 import { passwordHashes } from '../src/protocol/handshake.ts';
 import { proxyRoutinesSql } from '../src/moving/routines.ts';
-import { singleServerFeed } from '../src/routing/news-feed.ts';
-import type { Access } from '../src/routing/news.ts';
+import { singleServerFeed } from '../src/routing/update-feed.ts';
+import type { Access } from '../src/routing/routing-update.ts';
 import { Routes } from '../src/routing/routes.ts';
 import { SqlProxy } from '../src/sql-proxy.ts';
+import { connectionOptions } from '@holdfast/mariadb';
 import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { RawClient, type ClientOptions } from './raw-client.ts';
+import { QueryStore } from '../src/statistics/query-store.ts';
+import type { StatementReport } from '../src/statistics/query-figures.ts';
 
 export const ACCOUNT = testAccounts.migrator;
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import type { Account } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 
 const MAX = 0xff_ff_ff;
 const sha1 = (...parts: Buffer[]): Buffer => createHash('sha1').update(Buffer.concat(parts)).digest();

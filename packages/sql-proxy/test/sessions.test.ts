@@ -8,9 +8,9 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeGroupCertificate } from '@holdfast/mariadb';
 import { MOST_WAITING } from '../src/waiting-room.ts';
 import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { randomFrom } from '@holdfast/testing/random';
 import { until } from '@holdfast/testing/command';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
@@ -230,10 +230,10 @@ test('a switchover does not wait for a long read, which finishes on the old serv
   await isRunning('SHARE MODE');
   const [session] = proxied.proxy.sessions;
   const route = session?.server?.route ?? assert.fail();
-  await until('the drain is over', () => proxied.feed.drainPrimary() && route.news?.primary === 'paused');
+  await until('the drain is over', () => proxied.feed.drainPrimary() && route.update?.primary === 'paused');
   assert.equal(session?.isLeaving(route), false);
   proxied.offer('closed');
-  await until('the proxy knows', () => proxied.proxy.sessions[0]?.server?.route.news?.primary === 'closed');
+  await until('the proxy knows', () => proxied.proxy.sessions[0]?.server?.route.update?.primary === 'closed');
   await proxied.admin.query('COMMIT');
   assert.equal(await report, '1');
   await until('it has left', () => proxied.proxy.sessions[0]?.server === undefined);
@@ -315,7 +315,7 @@ test('nothing is sent in plain text to a server that offers no TLS', async () =>
 test('a paused server slows statements down and cuts nothing', async () => {
   await client.query('BEGIN; SET @a = 7');
   proxied.offer('paused');
-  await until('the proxy knows', () => proxied.proxy.sessions[0]?.server?.route.news?.primary === 'paused');
+  await until('the proxy knows', () => proxied.proxy.sessions[0]?.server?.route.update?.primary === 'paused');
   const response = client.value('SELECT @a');
   await waits(1);
   proxied.offer('open');

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { rankQueries } from '@holdfast/mariadb/activity';
 import { command, COMMAND } from '../src/protocol/packets.ts';
 import { CommandReader } from '../src/read-command.ts';
 import { examineStatement } from '../src/statistics/examine-statement.ts';
 import { until } from '@holdfast/testing/command';
 import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
+import { rankQueries } from '../src/statistics/query-ranking.ts';
 
 let proxied: ProxiedServer;
 before(async () => {

@@ -66,7 +66,8 @@ export class ArchiveClock {
       this.#jumps = [...this.#jumps, [expected, skew] as const].slice(-MAX_JUMPS);
     }
     this.#origin = wall - this.skew - steady;
-    return (this.#last = Math.max(this.#last, wall - this.skew));
+    this.#last = Math.max(this.#last, wall - this.skew);
+    return this.#last;
   }
 
   /** The process can be suspended between the two clocks, which would look like a jump. */

@@ -35,7 +35,8 @@ export class LogMerger {
   async step(head: Entry, since: number, now: number, signal: AbortSignal): Promise<boolean> {
     const archive = this.#archive;
     if (head.number <= rangeOf(since).last + 1) return false;
-    const range = (this.#next ??= await this.#resumeAt(since));
+    this.#next ??= await this.#resumeAt(since);
+    const range = this.#next;
     if (head.number <= range.last + 1) return false;
     this.#time ??= (await archive.header(range.last).catch(unlessUnreadable))?.time ?? 0;
     if (head.time - this.#time < MERGE_AFTER) return false;
@@ -104,7 +105,8 @@ async function download(
       signal.throwIfAborted();
       const chunks: Uint8Array[] = [];
       for await (const chunk of (await store.read(name)) ?? []) {
-        if ((bytes += chunk.length) > MAX_BYTES) return;
+        bytes += chunk.length;
+        if (bytes > MAX_BYTES) return;
         chunks.push(chunk);
       }
       files.set(name, Buffer.concat(chunks));

@@ -1,5 +1,5 @@
 /** Reads the transactions of an archive's entries. */
-import { EventSplitter, MAGIC, TransactionTracker, type Transaction } from '@holdfast/mariadb-ha/backup';
+import { EventReader, BINLOG_MAGIC, type LogEvent, type Transaction } from '@holdfast/mariadb-ha/backup';
 import { DamagedArchive, type Archive, type Entry } from './archive.ts';
 import { entryName } from './format.ts';
 
@@ -78,20 +78,12 @@ export async function* chainOf(
   }
 }
 
-export interface LogEvent {
-  readonly event: Buffer;
-  /** Undefined for the format event that each log begins with. */
-  readonly transaction?: Transaction;
-  readonly isLast?: boolean;
-}
-
 /** Yields an entry's events, several at a time. */
 export async function* eventsOf({ log }: OpenEntry): AsyncGenerator<LogEvent[], void> {
-  const splitter = new EventSplitter();
-  const tracker = new TransactionTracker();
-  let skip = MAGIC.length;
+  const reader = new EventReader();
+  let skip = BINLOG_MAGIC.length;
   for await (const chunk of log) {
-    yield splitter.push(chunk.subarray(skip)).map((event) => ({ event, ...tracker.add(event) }));
+    yield reader.push(chunk.subarray(skip));
     skip = Math.max(0, skip - chunk.length);
   }
 }

@@ -12,7 +12,7 @@ import type { BackupStatus, CheckedStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import { backupHealth } from './backup-health.ts';
 import { LogArchiver, Superseded, type WriterSite } from './log-archiver.ts';
-import { Maintenance } from './maintenance.ts';
+import { Housekeeping } from './housekeeping.ts';
 import { perMonth } from './request-rate.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { VolumeKeeper } from './volume-keeper.ts';
@@ -38,7 +38,7 @@ class CatchingUp extends OperationError {}
 interface Session {
   readonly archive: Archive;
   readonly archiver: LogArchiver;
-  readonly maintenance: Maintenance;
+  readonly housekeeping: Housekeeping;
   readonly state: StateKeeper;
   readonly volumes: VolumeKeeper;
   readonly over: AbortController;
@@ -116,7 +116,7 @@ export class BackupService {
     );
     archiver.follower.omitted = (await archive.bases()).at(-1)?.omitted;
     const state = new StateKeeper(installation, archive, archiver);
-    const maintenance = new Maintenance({
+    const housekeeping = new Housekeeping({
       installation,
       archive,
       archiver,
@@ -124,15 +124,15 @@ export class BackupService {
       now,
       reopen: () => this.reopen(),
     });
-    const volumes = new VolumeKeeper({ installation, archive, archiver, log, now }, maintenance);
+    const volumes = new VolumeKeeper({ installation, archive, archiver, log, now }, housekeeping);
     const over = new AbortController();
     await state.store();
-    this.#last = this.#session = { archive, archiver, maintenance, state, volumes, over };
+    this.#last = this.#session = { archive, archiver, housekeeping, state, volumes, over };
     this.#refusal = undefined;
     const either = AbortSignal.any([signal, over.signal]);
     // A snapshot that hangs on its file system must not keep the last writes from being archived.
     void volumes.run(either);
-    const finishing = Promise.all([maintenance.run(either), state.run(either)])
+    const finishing = Promise.all([housekeeping.run(either), state.run(either)])
       .then(() => (over.signal.aborted ? undefined : this.#close(archiver)))
       .catch((error: unknown) => log(`stops before everything is archived: ${messageOf(error)}`, 'warn'))
       .finally(() => over.abort());
@@ -160,13 +160,13 @@ export class BackupService {
     if (this.#isWatching) return { state: 'preparing', to, progress: WATCHING };
     if (this.#last === undefined)
       return { ...backupHealth({ ...own, archivedUntil: 0, hasBase: false }), to };
-    const { archiver, maintenance, state, volumes } = this.#last;
-    const { known, baseFailure } = maintenance;
+    const { archiver, housekeeping, state, volumes } = this.#last;
+    const { known, baseFailure } = housekeeping;
     const { archivedUntil, problem: obstacle } = archiver;
-    const progress = archiver.progress ?? maintenance.progress ?? volumes.progress;
+    const progress = archiver.progress ?? housekeeping.progress ?? volumes.progress;
     const inexact = inexactOf(this.#last);
-    const hasBase = maintenance.hasBase && inexact === undefined;
-    const omitted = maintenance.omitted?.length ? describeOmitted(maintenance.omitted) : undefined;
+    const hasBase = housekeeping.hasBase && inexact === undefined;
+    const omitted = housekeeping.omitted?.length ? describeOmitted(housekeeping.omitted) : undefined;
     const problems = {
       refusal: own.refusal ?? archiver.refusal,
       obstacle,
@@ -174,7 +174,7 @@ export class BackupService {
       baseFailure,
       volumes: volumes.facts,
       stateProblem: state.problem,
-      retentionProblem: [maintenance, volumes].map(({ retention }) => retention.problem).find(Boolean),
+      retentionProblem: [housekeeping, volumes].map(({ retention }) => retention.problem).find(Boolean),
       verification: known?.verification,
     };
     return {
@@ -209,19 +209,19 @@ export class BackupService {
 
   /** Waits a moment for the latest schema changes, so that the status does not describe the time before them. */
   async #catchUp(): Promise<void> {
-    const { archiver, maintenance } = this.#session ?? {};
+    const { archiver, housekeeping } = this.#session ?? {};
     const time = this.#clock.now();
-    if (archiver === undefined || maintenance === undefined) return;
+    if (archiver === undefined || housekeeping === undefined) return;
     archiver.hurry(time);
     await pollUntil(() => archiver.archivedUntil >= time, { interval: TIMING.poll, timeout: TIMING.check });
-    await Promise.race([maintenance.readOmitted(), sleep(TIMING.check, undefined, { ref: false })]);
+    await Promise.race([housekeeping.readOmitted(), sleep(TIMING.check, undefined, { ref: false })]);
   }
 
   /** Like `status`, but it first waits for a base backup that is owed, unless the last one shows that this would take long. */
   async settle(): Promise<BackupStatus> {
     await this.#catchUp();
     const isOver = (): boolean => {
-      const { owesBase = false, known } = this.#session?.maintenance ?? {};
+      const { owesBase = false, known } = this.#session?.housekeeping ?? {};
       const { time = 0, startedAt = 0 } = known?.lastBase ?? {};
       return !owesBase || time - startedAt > TIMING.settle || this.status().state === 'failed';
     };
@@ -261,15 +261,15 @@ export class BackupService {
   async takeBase(): Promise<Base> {
     // Reopening the archive any later would fail the request.
     await Promise.race([
-      this.#session?.maintenance.reopenIfEmptied(),
+      this.#session?.housekeeping.reopenIfEmptied(),
       sleep(TIMING.check, undefined, { ref: false }),
     ]);
     // A base backup waits much longer for an archive that has stalled than a flush does.
     await this.flush().catch((error: unknown) => {
       if (!(error instanceof CatchingUp)) throw error;
     });
-    const { archive, maintenance } = await this.#current(TIMING.flush);
-    return shownBase(await maintenance.requestBase(), archive.clock);
+    const { archive, housekeeping } = await this.#current(TIMING.flush);
+    return shownBase(await housekeeping.requestBase(), archive.clock);
   }
 
   async takeSnapshots(): Promise<SnapshotSummary[]> {
@@ -284,7 +284,7 @@ export class BackupService {
 
   /** Reads again what other processes may have written. */
   async refresh(): Promise<void> {
-    await (await this.#current(TIMING.flush)).maintenance.refresh();
+    await (await this.#current(TIMING.flush)).housekeeping.refresh();
   }
 
   /** An archive that could not be opened is tried again at once. */
@@ -301,12 +301,12 @@ export class BackupService {
   }
 }
 
-function inexactOf({ archive, maintenance }: Session): BackupStatus['inexact'] {
-  const { table, time = 0 } = maintenance.inexact ?? {};
+function inexactOf({ archive, housekeeping }: Session): BackupStatus['inexact'] {
+  const { table, time = 0 } = housekeeping.inexact ?? {};
   return table === undefined ? undefined : { table, since: Math.floor(archive.clock.shown(time)) };
 }
 
-function timesOf({ archive: { clock }, archiver, maintenance: { known, hasBase }, volumes }: Session): {
+function timesOf({ archive: { clock }, archiver, housekeeping: { known, hasBase }, volumes }: Session): {
   readonly [
     Name in 'from' | 'until' | 'lastBase' | 'lastSnapshot' | 'verified' | 'restored' | 'gap'
   ]: BackupStatus[Name];

@@ -41,7 +41,8 @@ export class CommitTimes {
 
   /** Returns a time that is later than all that were given out. */
   next(time: number = this.#clock.now()): number {
-    return (this.#last = Math.max(this.#last + 1, time));
+    this.#last = Math.max(this.#last + 1, time);
+    return this.#last;
   }
 
   /**

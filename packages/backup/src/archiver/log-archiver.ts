@@ -2,7 +2,7 @@
 import { messageOf, OperationError, sleep, type Log } from '@holdfast/base';
 import { noteStreamed } from '@holdfast/base/files';
 import { megabytes } from '@holdfast/base/text';
-import { EventSplitter, TransactionTracker, type LogOffset } from '@holdfast/mariadb-ha/backup';
+import { EventReader, type LogOffset } from '@holdfast/mariadb-ha/backup';
 import { unlessDamaged, type Archive, type Entry } from '../archive/archive.ts';
 import { pointSchema, restoreName, type EntryHeader } from '../archive/format.ts';
 import { changeClaim, newToken, TOKEN_LIFE, type ClaimStore } from '../archive/writer-claim.ts';
@@ -233,7 +233,8 @@ export class LogArchiver {
 
   async #write(): Promise<void> {
     const { archive, log } = this.#deps;
-    const { header, items } = (this.#unsent ??= await this.#nextEntry());
+    this.#unsent ??= await this.#nextEntry();
+    const { header, items } = this.#unsent;
     const startedAt = archive.clock.now();
     const entry = await archive
       .append(
@@ -276,19 +277,15 @@ async function* largeTransaction(
   progress: (text: string) => void,
 ): AsyncGenerator<Buffer, void> {
   const { server, content, size, beforeRestore, position } = item;
-  const splitter = new EventSplitter();
-  const tracker = new TransactionTracker();
+  const reader = new EventReader();
   const over = new AbortController();
   let isSame = false;
   let read = 0;
   try {
     const request = { ...(content as LogOffset), size, beforeRestore };
     for await (const chunk of (await server.readEvents(request, over.signal)) as AsyncIterable<Buffer>) {
-      const last = splitter
-        .push(chunk)
-        .map((event) => tracker.add(event))
-        .at(-1);
-      isSame = last?.isLast === true && last.transaction.fingerprint() === position.print;
+      const last = reader.push(chunk).at(-1);
+      isSame = last?.isLast === true && last.transaction?.fingerprint() === position.print;
       noteStreamed(chunk);
       read += chunk.length;
       progress(`storing a large transaction (${megabytes(read)} of ${megabytes(size)})`);

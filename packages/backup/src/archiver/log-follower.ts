@@ -138,7 +138,7 @@ export class LogFollower {
     }
   }
 
-  /** A server that another has outrun may still be scanning after its poll, which then no longer shows. */
+  /** Returns the progress callback for one server. A server may keep scanning after another one has answered the poll, and is then ignored. */
   #watch({ id }: BackupServer): OnProgress {
     const poll = this.#poll;
     return (bytes) => {
@@ -159,7 +159,7 @@ export class LogFollower {
   async #askPrimary(): Promise<PrimaryAnswer> {
     const problems: string[] = [];
     const servers = this.primary === undefined ? await this.#deps.servers() : [this.primary];
-    // All are asked at once, because one that hangs would delay the others.
+    // All servers are asked at once, because one that hangs would delay the others.
     const answers = servers.map(async (server): Promise<PrimaryAnswer> => {
       const result = await server
         .follow({ after: this.position, cursor: this.#cursor }, undefined, this.#watch(server))
@@ -222,7 +222,8 @@ export class LogFollower {
     if (this.#verdict === 'forced')
       return this.#begin({ position: last, gap: 'another database has taken the archive over' });
     const gap = `the binary log of ${primary.id} does not continue after ${after.gtid || 'the start'}. It was purged or turned off, or the data was replaced`;
-    if (startedAt - (this.#brokenSince ??= startedAt) < PATIENCE_MS) throw new OperationError(gap);
+    this.#brokenSince ??= startedAt;
+    if (startedAt - this.#brokenSince < PATIENCE_MS) throw new OperationError(gap);
     this.#requireSameHistory(after, first, last);
     return this.#begin({ position: last, gap });
   }

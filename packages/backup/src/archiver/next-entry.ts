@@ -1,6 +1,6 @@
 /** Decides when the next entry is due, and what goes into it. Pure. */
 import { defined } from '@holdfast/base';
-import { haveChanged, MAGIC, sequenceOf } from '@holdfast/mariadb-ha/backup';
+import { haveSettingsChanged, BINLOG_MAGIC, sequenceOf } from '@holdfast/mariadb-ha/backup';
 import type { Entry } from '../archive/archive.ts';
 import type { EntryHeader } from '../archive/format.ts';
 import type { Followed, FollowedBatch, NewSegment } from './log-follower.ts';
@@ -147,7 +147,7 @@ function totalsOf(
   };
 }
 
-/** An earlier release has not looked at its statements, so any of its entries is suspect. */
+/** Earlier releases did not check whether a replay of their statements is exact, so all of their entries count as suspect. */
 function suspicionOf(
   head: Entry | undefined,
   entry: number,
@@ -155,7 +155,8 @@ function suspicionOf(
 ): Pick<NonNullable<EntryHeader['totals']>, 'suspect' | 'dependent'> {
   const { suspect = entry - 1, dependent } = head?.totals ?? {};
   const { time = 0, dependent: table } = items.findLast((item) => item.dependent !== undefined) ?? {};
-  const isSuspect = items.some((item) => item.isSuspect) || haveChanged(head?.settings, settingsOf(items));
+  const isSuspect =
+    items.some((item) => item.isSuspect) || haveSettingsChanged(head?.settings, settingsOf(items));
   return {
     suspect: isSuspect ? entry : suspect,
     dependent: table === undefined ? dependent : { entry, time, table },
@@ -169,7 +170,7 @@ function leadingBatches(pending: readonly Followed[]): FollowedBatch[] {
   for (const item of pending) {
     if (item.kind !== 'batch' || size >= MAX_ENTRY_BYTES || item.format !== (batches[0] ?? item).format)
       break;
-    if (haveChanged(settingsOf(batches), item.settings)) break;
+    if (haveSettingsChanged(settingsOf(batches), item.settings)) break;
     batches.push(item);
     size += item.size;
   }
@@ -178,5 +179,5 @@ function leadingBatches(pending: readonly Followed[]): FollowedBatch[] {
 
 /** Returns what a binary log has before its first transaction. */
 export function logStart({ format }: FollowedBatch): Buffer {
-  return Buffer.concat([MAGIC, Buffer.from(format, 'base64')]);
+  return Buffer.concat([BINLOG_MAGIC, Buffer.from(format, 'base64')]);
 }

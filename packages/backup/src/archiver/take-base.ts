@@ -97,7 +97,10 @@ async function upload(
   const hash = createHash('sha256');
   let read = 0;
   let bytes = 0;
-  const source = tapped(stream, (chunk) => onBytes((read += chunk.length)));
+  const source = tapped(stream, (chunk) => {
+    read += chunk.length;
+    onBytes(read);
+  });
   const stored = tapped(archive.sealed(source), (chunk) => {
     hash.update(chunk);
     bytes += chunk.length;

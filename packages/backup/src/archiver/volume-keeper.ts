@@ -8,7 +8,7 @@ import { retainSnapshots, Sweep } from '../volumes/snapshots/snapshot-retention.
 import type { SnapshotSummary, TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
 import { VolumeFollower, type Round } from '../volumes/snapshots/volume-follower.ts';
 import type { VolumeFacts } from './backup-health.ts';
-import { hasTicked, type Maintenance, type MaintenanceDependencies } from './maintenance.ts';
+import { hasTicked, type Housekeeping, type HousekeepingDependencies } from './housekeeping.ts';
 import { RetentionRuns } from './retention-runs.ts';
 
 /** All values are in ms. `listing` is how often it looks for volumes that have appeared, gone, or come into use. */
@@ -38,8 +38,8 @@ interface Followed extends Attempts {
 }
 
 export class VolumeKeeper {
-  readonly #deps: Omit<MaintenanceDependencies, 'reopen'>;
-  readonly #maintenance: Pick<Maintenance, 'known'>;
+  readonly #deps: Omit<HousekeepingDependencies, 'reopen'>;
+  readonly #housekeeping: Pick<Housekeeping, 'known'>;
   readonly #requests: PromiseWithResolvers<SnapshotSummary[]>[] = [];
   readonly #followed = new Map<string, Followed>();
   readonly #listing: Attempts = { triedAt: -Infinity, failures: 0, failure: undefined };
@@ -48,9 +48,9 @@ export class VolumeKeeper {
   readonly retention: RetentionRuns = new RetentionRuns();
   #sweep: Sweep | undefined;
 
-  constructor(deps: Omit<MaintenanceDependencies, 'reopen'>, maintenance: Pick<Maintenance, 'known'>) {
+  constructor(deps: Omit<HousekeepingDependencies, 'reopen'>, housekeeping: Pick<Housekeeping, 'known'>) {
     this.#deps = deps;
-    this.#maintenance = maintenance;
+    this.#housekeeping = housekeeping;
   }
 
   get #all(): Followed[] {
@@ -198,13 +198,13 @@ export class VolumeKeeper {
     const { archive, installation, now } = this.#deps;
     const { snapshots } = installation.settings;
     const isUrgent =
-      one.failure === undefined ? one.isSuspect || this.#isInDoubt(one) : isRetryDue(one, now());
+      one.failure === undefined ? one.isSuspect || this.#isUnverified(one) : isRetryDue(one, now());
     if (snapshots !== undefined) {
       const isDue = one.triedAt === -Infinity || hasTicked(snapshots, one.triedAt, now(), archive.clock.skew);
       return isUrgent || isDue ? 'full' : undefined;
     }
     const names = this.#all.reduce((sum, { follower }) => sum + follower.names, 0);
-    const pace = { ...one, hasNews: one.follower.hasNews, isDormant: this.#isDormant(one) };
+    const pace = { ...one, hasChanges: one.follower.hasChanges, isDormant: this.#isDormant(one) };
     const due = dueScan(pace, names, now());
     if (due === undefined && !isUrgent) return undefined;
     one.wasEarly = due === 'early';
@@ -212,15 +212,15 @@ export class VolumeKeeper {
   }
 
   /** Later snapshots would go on naming a chunk that a verification has found damaged. */
-  #isInDoubt({ repairedAt }: Followed): boolean {
-    const { problem, time = 0 } = this.#maintenance.known?.verification ?? {};
+  #isUnverified({ repairedAt }: Followed): boolean {
+    const { problem, time = 0 } = this.#housekeeping.known?.verification ?? {};
     return problem !== undefined && time > repairedAt;
   }
 
   async #take(one: Followed, requested: Round['kind']): Promise<TakenSnapshot> {
     const { installation, now } = this.#deps;
     const at = now();
-    const kind = this.#isInDoubt(one) ? 'repair' : requested;
+    const kind = this.#isUnverified(one) ? 'repair' : requested;
     const staysOpen = installation.settings.snapshots === undefined && one.unusedSince === undefined;
     one.running += 1;
     return this.#attempt(one, one.signal, async () => {
@@ -269,10 +269,11 @@ export class VolumeKeeper {
   async #retain(signal: AbortSignal): Promise<void> {
     const { archive, installation, now, log } = this.#deps;
     const { keep, volumes } = installation.settings;
-    const firstBase = this.#maintenance.known?.firstBase;
+    const firstBase = this.#housekeeping.known?.firstBase;
     const isDue = this.retention.isDue(now(), Math.min(keep, TIMING.retention));
     if (firstBase === undefined || this.#sweep !== undefined || !isDue) return;
-    const sweep = (this.#sweep = new Sweep());
+    const sweep = new Sweep();
+    this.#sweep = sweep;
     let problem: string | undefined;
     try {
       const inUse = await this.#reportTo(sweep);

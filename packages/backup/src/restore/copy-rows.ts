@@ -1,8 +1,8 @@
 /** Copies the rows of a table from one server to another, bit for bit and with their history. A dump would round FLOAT values. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { noteStreamed } from '@holdfast/base/files';
-import { quotedName, streamRows, type RawRow } from '@holdfast/mariadb';
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
+import { streamRows, type RawRow, type ServerRow, type ServerSession } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 
 export interface CopiedColumn {
   readonly name: string;
@@ -132,7 +132,8 @@ class Batch {
   }
 
   async #variable(value: Buffer): Promise<string> {
-    const name = `@value${(this.#variables += 1)}`;
+    this.#variables += 1;
+    const name = `@value${this.#variables}`;
     noteStreamed(value);
     await this.#connection.execute(`SET ${name} = ?`, [value]);
     return name;

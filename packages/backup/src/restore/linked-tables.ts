@@ -4,8 +4,8 @@
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { quotedName } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 
 /** @returns the tables, as `DATABASE/TABLE` in the encoding of file names */
 export async function removeLinks(data: string): Promise<string[]> {

@@ -3,13 +3,20 @@ import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { timeText } from '@holdfast/base/text';
-import { haveChanged, isHeartbeat, MAGIC, sequenceOf, type Transaction } from '@holdfast/mariadb-ha/backup';
+import {
+  haveSettingsChanged,
+  isHeartbeat,
+  BINLOG_MAGIC,
+  sequenceOf,
+  type LogEvent,
+  type Transaction,
+} from '@holdfast/mariadb-ha/backup';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { dependentStatement, type DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
 import type { Leg, Route } from '../archive/history.ts';
-import { chainOf, eventsOf, type LogEvent, type OpenEntry } from '../archive/read-log.ts';
+import { chainOf, eventsOf, type OpenEntry } from '../archive/read-log.ts';
 import type { Work } from './work.ts';
 
 /** The transactions that were written under the same settings. */
@@ -49,13 +56,13 @@ export async function writeRelayLogs(
       const filter = new RelayFilter(base);
       const path = join(data, `relay-part.${logs.length}`);
       const content = async function* (): AsyncGenerator<Buffer, void> {
-        yield MAGIC;
+        yield BINLOG_MAGIC;
         // A site that is promoted again may continue with lower numbers, and a replay would take those for applied.
         const goesOn = ({ position }: Entry): boolean =>
           sequenceOf(position.gtid) >= sequenceOf(filter.last ?? '');
         while (
           next !== undefined &&
-          !haveChanged(settings, next.open.entry.settings) &&
+          !haveSettingsChanged(settings, next.open.entry.settings) &&
           goesOn(next.open.entry)
         ) {
           yield* filter.passEntry(next.open, next.leg);

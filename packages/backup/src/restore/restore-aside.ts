@@ -4,28 +4,22 @@ import { join } from 'node:path';
 import { OperationError, UserError } from '@holdfast/base';
 import { identify } from '@holdfast/base/processes';
 import { printable } from '@holdfast/base/text';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb';
 import {
   readEvents,
-  replaySettings,
-  resetOriginators,
-  writeStatus,
-  type EventStatus,
+  replayOptions,
+  restoreEventStatuses,
   type StoredEvent,
 } from '@holdfast/mariadb-ha/backup';
-import { formerDefaults } from '@holdfast/mariadb-ha/server';
 import {
-  dataVersion,
   pathForFolder,
   startTool,
+  TOLERATE_MEMORY_TABLES,
   withTemporaryServer,
-  type ServerRow,
-  type ServerSession,
   type TemporaryServer,
   type TemporaryServerOptions,
   type ToolEnvironment,
-} from '@holdfast/mariadb/server';
-import { optionLines } from '@holdfast/mariadb/settings';
-import { TOLERATE_MEMORY_TABLES } from '@holdfast/mariadb/tables';
+} from '@holdfast/mariadb-ha/server';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
@@ -167,7 +161,7 @@ function serverOptions(
     .map(({ table }) => `--replicate-ignore-table=${database}.${table}`);
   return {
     data,
-    options: formerDefaults(data, dataVersion(data) ?? '0.0') + optionLines(replaySettings(settings)),
+    options: replayOptions(data, settings),
     args: [...SERVER_ARGUMENTS, ...ignored, `--init-file=${accountsFile(scratch)}`],
     user: RESTORE_USER,
     queryTimeout: QUERY_TIMEOUT_MS,
@@ -219,19 +213,6 @@ async function replay(session: ServerSession, relay: RelayLog, work: Work): Prom
   );
   if (relay.last !== undefined) await applyRelayLog(session, relay, work);
   await session.run('RESET SLAVE ALL');
-}
-
-async function restoreEventStatuses(
-  session: ServerSession,
-  database: string,
-  statuses: ReadonlyMap<string, EventStatus>,
-): Promise<void> {
-  for (const event of await readEvents(session, database)) {
-    const status = event.isOver ? 'DISABLED' : statuses.get(event.name.toLowerCase());
-    if (event.status === 'SLAVESIDE_DISABLED' && status !== undefined)
-      await writeStatus(session, database, { ...event, status });
-  }
-  await resetOriginators(session, database);
 }
 
 async function applyRelayLog(

@@ -1,14 +1,9 @@
 /** Produces the data directory with which a database continues after a restore. */
 import { messageOf, OperationError } from '@holdfast/base';
 import { timeText } from '@holdfast/base/text';
-import { quotedName } from '@holdfast/mariadb';
-import {
-  createPositionSql,
-  POSITION_TABLE,
-  restoredPosition,
-  SEQUENCES_PER_RESTORE,
-} from '@holdfast/mariadb-ha/backup';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import { replacePositionSql, restoredPosition, SEQUENCES_PER_RESTORE } from '@holdfast/mariadb-ha/backup';
+import { quotedName } from '@holdfast/mariadb/sql';
 import {
   entryTable,
   erasureStatement,
@@ -63,8 +58,7 @@ export async function restoreData(history: History, request: DataRequest, work: 
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
     const ledger = await repeatErasures(session, { ...plan, erasures }, work);
     if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time)));
-    await session.run(`DROP TABLE IF EXISTS ${POSITION_TABLE}`);
-    if (request.position !== undefined) await session.run(...createPositionSql(request.position));
+    await session.run(...replacePositionSql(request.position));
     const isHeld = (await session.rows(`SHOW TABLES LIKE '${holdTable}'`)).length > 0;
     const number = await nextRestoreNumber(
       archive,

@@ -2,7 +2,7 @@
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError, UserError } from '@holdfast/base';
 import { counted, listed, timeText } from '@holdfast/base/text';
-import { connectionOptions, errorNumber, quotedName } from '@holdfast/mariadb';
+import { connectionOptions, errorNumber, type ServerSession } from '@holdfast/mariadb';
 import {
   checksumOf,
   COMPARING_SESSION,
@@ -12,7 +12,7 @@ import {
   type Checksum,
   type Queryable,
 } from '@holdfast/mariadb/compare';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { mentions } from '../archive/dependent-statements.ts';
 import type { History } from '../archive/history.ts';
 import { describeOmitted } from '../messages.ts';

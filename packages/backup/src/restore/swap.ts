@@ -1,7 +1,7 @@
 /** Hands restored data to the running database. Until the commit, killing this process changes nothing. */
 import { messageOf, OperationError, pollUntil } from '@holdfast/base';
 import { SEQUENCES_PER_RESTORE, type BackupServer } from '@holdfast/mariadb-ha/backup';
-import { DIES_WITH_PARENT, startTool } from '@holdfast/mariadb/server';
+import { DIES_WITH_PARENT, startTool } from '@holdfast/mariadb-ha/server';
 import type { Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
 

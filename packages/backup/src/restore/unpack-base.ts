@@ -4,16 +4,8 @@ import type { Writable } from 'node:stream';
 import { OperationError } from '@holdfast/base';
 import { requireProgram } from '@holdfast/base/processes';
 import { megabytes } from '@holdfast/base/text';
-import { needsUpgrade, upgradeData } from '@holdfast/mariadb-ha/server';
-import {
-  checkSeries,
-  dataVersion,
-  DIES_WITH_PARENT,
-  programVersion,
-  selectSeries,
-  startTool,
-  type ToolEnvironment,
-} from '@holdfast/mariadb/server';
+import { prepareBase } from '@holdfast/mariadb-ha/backup';
+import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '@holdfast/mariadb-ha/server';
 import type { Archive } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';
 import { baseContent } from '../archive/holes.ts';
@@ -42,16 +34,8 @@ export async function unpackBase(
   await extract(archive, base, target, work);
   const unlinked = await removeLinks(data);
   const { upgradeTo } = work.installation.settings;
-  await selectSeries(target.scratch, { used: dataVersion(data), upgradeTo });
-  const version = await programVersion(requireProgram('mariadbd', target.searchPath));
-  checkSeries(`the base backup ${base.id}`, dataVersion(data), version, upgradeTo);
-  progress(`preparing the base backup ${base.id}`);
-  await startTool(
-    [...DIES_WITH_PARENT, 'mariadb-backup', '--no-defaults', '--prepare', `--target-dir=${data}`],
-    target,
-    signal,
-  ).done;
-  if (needsUpgrade(data, version)) await upgradeData(data, version, target, signal);
+  const onStart = (): void => progress(`preparing the base backup ${base.id}`);
+  await prepareBase(data, { id: base.id, upgradeTo, onStart }, target, signal);
   return unlinked;
 }
 

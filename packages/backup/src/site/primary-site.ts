@@ -89,7 +89,8 @@ export class PrimarySite implements WriterSite {
   }
 
   async #request(): Promise<PromotionRequest | undefined> {
-    const archive = (this.#archive ??= await this.#deps.open());
+    this.#archive ??= await this.#deps.open();
+    const archive = this.#archive;
     return this.head && readRequest(archive, this.head, this.#refused?.id);
   }
 
@@ -97,7 +98,8 @@ export class PrimarySite implements WriterSite {
   async #requireRole(): Promise<void> {
     if (this.head === undefined) return;
     const next = this.head.number + 1;
-    const archive = (this.#archive ??= await this.#deps.open());
+    this.#archive ??= await this.#deps.open();
+    const archive = this.#archive;
     if (
       !(await archive.store.has(entryName(next))) ||
       (await isOwnEntry(await archive.header(next), this.#deps.work.installation))
@@ -110,7 +112,8 @@ export class PrimarySite implements WriterSite {
 
   /** The other site may have given up, or be unable to serve what this one has now. The request is missing while it is renewed. */
   async #requireRequest({ id, checked }: PromotionRequest): Promise<void> {
-    const archive = (this.#archive ??= await this.#deps.open());
+    this.#archive ??= await this.#deps.open();
+    const archive = this.#archive;
     const { head } = this;
     const change = checked && head && changeSince(checked, await checkedAt(archive, head));
     if (change !== undefined) throw new OperationError(change);

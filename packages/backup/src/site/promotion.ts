@@ -50,14 +50,16 @@ export class PromotionAttempt {
     const { head } = this.site.tail;
     if (head.number !== this.#heard?.number)
       this.#heard = { number: head.number, at: this.#deps.clock.now() };
-    // A refusal is judged together with the change that may have caused it.
-    const isJudged = head.site?.refused?.id === this.#checked?.site?.refused?.id;
-    return { head, heardAt: this.#heard.at, current: isJudged ? this.#current : undefined };
+    // The primary site may refuse a request because something has changed there. So after a new refusal, the last check counts as
+    // outdated until this site has caught up again, and the promotion can then report the change instead of the refusal.
+    const isCheckCurrent = head.site?.refused?.id === this.#checked?.site?.refused?.id;
+    return { head, heardAt: this.#heard.at, current: isCheckCurrent ? this.#current : undefined };
   }
 
   async take(kind: Exclude<PromotionStep['kind'], 'wait' | 'resume' | 'end'>, task: Task): Promise<void> {
     const { tail } = this.site;
-    const archive = (this.#archive ??= await this.#deps.open());
+    this.#archive ??= await this.#deps.open();
+    const archive = this.#archive;
     switch (kind) {
       case 'catch-up':
         return this.#catchUp(archive, task);
@@ -65,7 +67,8 @@ export class PromotionAttempt {
         return this.#ask(archive, task);
       case 'force':
         await appendRelease({ archive, head: tail.head, last: tail.last }, { released: 'forced' });
-        return void (await tail.refresh());
+        await tail.refresh();
+        return;
       case 'take-over':
         return this.site.withRows(() => this.#takeOver(archive, task));
     }

@@ -97,7 +97,9 @@ export class ReplicaSite {
         const before = this.failures[part];
         if (problem !== before?.problem) warn(problem);
         this.failures[part] = { since: before?.since ?? this.tail.archive.clock.now(), problem };
-        await sleep(this.#isRestoring(part) ? restartDelay((failures += 1), BACKOFF) : BACKOFF.first, signal);
+        const isRestoring = this.#isRestoring(part);
+        if (isRestoring) failures += 1;
+        await sleep(isRestoring ? restartDelay(failures, BACKOFF) : BACKOFF.first, signal);
       }
   }
 

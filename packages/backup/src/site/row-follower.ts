@@ -165,7 +165,10 @@ export class RowFollower {
     const until = delay === undefined ? Infinity : archive.clock.now() - delay;
     if (last <= entry || this.#heldTime > until) return;
     for await (const open of entriesOf(archive, [entry + 1, last], work.signal)) {
-      if (!(open instanceof DamagedArchive) && (this.#heldTime = open.entry.time) > until) return;
+      if (!(open instanceof DamagedArchive)) {
+        this.#heldTime = open.entry.time;
+        if (this.#heldTime > until) return;
+      }
       yield open;
     }
   }
@@ -185,8 +188,10 @@ export class RowFollower {
     } catch (error) {
       const reason = `the binary log could not be applied: ${messageOf(error)}`;
       if (error instanceof DamagedArchive) this.obstacle = { reason, after: numberIn(error.object) };
-      else if (reason.includes(SERVER_ERROR) && (this.#failures += 1) >= MOST_FAILURES)
-        this.obstacle = { reason, after: 0 };
+      else if (reason.includes(SERVER_ERROR)) {
+        this.#failures += 1;
+        if (this.#failures >= MOST_FAILURES) this.obstacle = { reason, after: 0 };
+      }
       throw new OperationError(reason);
     }
   }

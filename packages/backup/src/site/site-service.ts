@@ -53,7 +53,9 @@ export class SiteService implements Controlled {
     const work: Work = {
       installation,
       signal: this.#over.signal,
-      progress: (text) => void (this.#progress = text),
+      progress: (text) => {
+        this.#progress = text;
+      },
       warn: (text) => {
         log(text, 'warn');
         this.#promotion.warn(text);
@@ -105,8 +107,10 @@ export class SiteService implements Controlled {
     if (
       head === undefined ||
       authorOf(head, await installation.writer(), await readClaim(installation.claim)) === 'this'
-    )
-      return (this.#role = new PrimarySite(this.#deps, head)).run();
+    ) {
+      this.#role = new PrimarySite(this.#deps, head);
+      return this.#role.run();
+    }
     log('this is a replica site');
     const goal = () => (isOpen(this.#promotion.request) ? this.#promotion.request : undefined);
     const replica = new ReplicaSite(new ArchiveTail(archive, head), work, this.#seed, goal);

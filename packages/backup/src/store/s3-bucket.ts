@@ -107,7 +107,8 @@ export class S3Bucket implements Bucket {
         );
       }
       const body = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
-      return (isComplete = await this.#commit(write, { method: 'POST', url, body }));
+      isComplete = await this.#commit(write, { method: 'POST', url, body });
+      return isComplete;
     } finally {
       // The parts cost money until they are deleted. A lifecycle rule of the bucket covers what this misses.
       if (!isComplete) await this.client.call({ method: 'DELETE', url }).catch(() => undefined);

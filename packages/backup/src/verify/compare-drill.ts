@@ -3,8 +3,9 @@
  * difference that the drill has made raises no alarm and starts no base backup.
  */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { connectionOptions, DRILL_SCHEMA } from '@holdfast/mariadb';
+import { connectionOptions } from '@holdfast/mariadb';
 import { portableDefinition, type DigestLine } from '@holdfast/mariadb-ha/backup';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import {
   checksumOf,
   COMPARING_SESSION,

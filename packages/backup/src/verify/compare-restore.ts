@@ -1,6 +1,7 @@
 /** Compares a restored server with the digest of the live database at the same position. */
 import { OperationError } from '@holdfast/base';
 import { printable } from '@holdfast/base/text';
+import type { ServerSession } from '@holdfast/mariadb';
 import {
   hasSnapshot,
   portableDefinition,
@@ -20,7 +21,6 @@ import {
   type KeyRange,
   type ListedTable,
 } from '@holdfast/mariadb/compare';
-import type { ServerSession } from '@holdfast/mariadb/server';
 import type { Work } from '../restore/work.ts';
 import type { Finding } from './judge-findings.ts';
 

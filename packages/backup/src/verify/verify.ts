@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { messageOf, OperationError } from '@holdfast/base';
 import { counted, listed, printable, withoutQuotes } from '@holdfast/base/text';
-import { quotedName, quotingMessageOf } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { quotingMessageOf, type ServerSession } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import { compactTime, verificationSchema, type Verification } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
@@ -208,8 +208,10 @@ export async function verifySnapshots(archive: Archive, work: Work): Promise<num
     const last = snapshots.at(-1);
     if (last === undefined || findVolume(volumes, id) === undefined) continue;
     const listing = listingOf(archive, await readSnapshot(archive, last));
-    for await (const found of mapAhead(listing, FILES_AT_ONCE, check))
-      progress(`checking the volume ${id}: ${counted((files += found), 'file')} so far`);
+    for await (const found of mapAhead(listing, FILES_AT_ONCE, check)) {
+      files += found;
+      progress(`checking the volume ${id}: ${counted(files, 'file')} so far`);
+    }
   }
   return files;
 }

@@ -104,10 +104,11 @@ export class VolumeRestore implements AsyncDisposable {
     };
     let count = 0;
     let bytes = 0;
-    for await (const size of mapAhead(missing(), FILES_AT_ONCE, stage))
-      progress(
-        `restoring the volume ${volume}: ${counted((count += 1), 'file')}, ${megabytes((bytes += size))}`,
-      );
+    for await (const size of mapAhead(missing(), FILES_AT_ONCE, stage)) {
+      count += 1;
+      bytes += size;
+      progress(`restoring the volume ${volume}: ${counted(count, 'file')}, ${megabytes(bytes)}`);
+    }
   }
 
   /** A reused file is a hard link, so one that the application has written to since is staged again. */

@@ -1,14 +1,13 @@
 /** `holdfast backup status`, `list`, `now`, `verify` and `key`. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { identitiesIn, type SnapshotSummary, type VolumeSummary } from '@holdfast/backup';
+import { identitiesIn, type ResultOf } from '@holdfast/backup';
 import { isBucket } from '@holdfast/backup/options';
 import {
   describeRequests,
   describeVerification,
   isVerified,
   restorableSentence,
-  type CheckedStatus,
 } from '@holdfast/backup/status';
 import { errorCode, EXIT_FAILED, messageOf, OperationError, UserError } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
@@ -65,11 +64,11 @@ export async function backupStatus(options: CommonOptions, context: CommandConte
   return status.state === 'ready' ? 0 : EXIT_FAILED;
 }
 
-function requestLine({ to, requestsPerMonth }: CheckedStatus, { backup }: App): string[] {
+function requestLine({ to, requestsPerMonth }: ResultOf<'status'>, { backup }: App): string[] {
   return isBucket(to) ? [`requests     ${describeRequests(requestsPerMonth, backup?.interval)}`] : [];
 }
 
-function describeStatus(status: CheckedStatus, app: App): string[] {
+function describeStatus(status: ResultOf<'status'>, app: App): string[] {
   const {
     to,
     problem,
@@ -135,7 +134,14 @@ export async function backupList(options: KeyOptions, context: CommandContext): 
   return 0;
 }
 
-function describeVolume({ volume, snapshots, from, until, files, bytes = 0 }: VolumeSummary): string {
+function describeVolume({
+  volume,
+  snapshots,
+  from,
+  until,
+  files,
+  bytes = 0,
+}: ResultOf<'list'>['volumes'][number]): string {
   const last = files === undefined ? 'is damaged' : `has ${counted(files, 'file')}, ${megabytes(bytes)}`;
   return `  ${volume}: ${counted(snapshots, 'snapshot')} from ${timeText(from)} to ${timeText(until)}; the last ${last}`;
 }
@@ -165,7 +171,7 @@ export async function backupNow(options: BackupNowOptions, context: CommandConte
   return 0;
 }
 
-function describeSnapshot({ volume, files, bytes, changing }: SnapshotSummary): string {
+function describeSnapshot({ volume, files, bytes, changing }: ResultOf<'snapshots'>[number]): string {
   const warning =
     changing === 0 ? '' : ` ${counted(changing, 'file')} kept changing, and may be inconsistent.`;
   return `The volume ${volume} is stored: ${counted(files, 'file')}, ${megabytes(bytes)}.${warning}`;

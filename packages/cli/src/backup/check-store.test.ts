@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { observedBackup, POD_IS_WAITING, reportText } from '@holdfast/backup/status';
+import { observedBackup, POD_IS_WAITING } from '@holdfast/backup/status';
+import { reportText } from '@holdfast/backup/testing';
 import type { Rollout } from '@holdfast/kubernetes/deploy';
 import type { CommandContext } from '../command.ts';
 import { checkStore } from './check-store.ts';

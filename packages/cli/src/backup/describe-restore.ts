@@ -1,5 +1,5 @@
 /** Says what a restore is about to do. Pure. */
-import type { RestorePlan, RestoreResult, VolumeChoice, VolumesPlan } from '@holdfast/backup';
+import type { RestorePlan, ResultOf, VolumeChoice } from '@holdfast/backup';
 import { describeOmitted, type DependentStatement } from '@holdfast/backup/status';
 import { counted, listed, printable, timeText } from '@holdfast/base/text';
 import { shownStatement } from '@holdfast/migrator';
@@ -64,14 +64,17 @@ export function describePrepared(ids: readonly string[], flags: string): string[
 
 /** @param flags those that the command needs besides `--to` */
 export function describeUndo(
-  { undoTarget, replaced }: Pick<RestoreResult, 'undoTarget' | 'replaced'>,
+  { undoTarget, replaced }: Pick<ResultOf<'restore'>, 'undoTarget' | 'replaced'>,
   flags: string,
 ): string {
   if (undoTarget !== undefined) return `To undo this: holdfast restore --to ${undoTarget}${flags}`;
   return `The archive may lack some of the replaced data, which is therefore kept${replaced === undefined ? '' : ` in ${replaced}`}.`;
 }
 
-export function describeVolumes(plan: VolumesPlan | undefined, { time, archiveTime }: RestorePlan): string[] {
+export function describeVolumes(
+  plan: ResultOf<'planVolumes'> | undefined,
+  { time, archiveTime }: RestorePlan,
+): string[] {
   const { restored = [], untouched = [], unknown = [] } = plan ?? {};
   return [
     ...restored.map((choice) => describeChoice(choice, (at) => timeText(at + time - archiveTime))),

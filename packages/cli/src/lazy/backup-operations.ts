@@ -1,1 +1,1 @@
-export { OPERATIONS, runOperation } from '@holdfast/backup';
+export { serveOperation } from '@holdfast/backup';

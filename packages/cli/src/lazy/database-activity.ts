@@ -1,3 +1,3 @@
 export { queriesOf, topOf } from '@holdfast/client/database';
 export { lockWaitsOf } from '../operations/database/lock-waits.ts';
-export { changedQueries } from '@holdfast/mariadb/activity';
+export { changedQueries } from '@holdfast/sql-proxy/statistics';

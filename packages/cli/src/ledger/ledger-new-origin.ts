@@ -8,7 +8,7 @@ import { connectLedger } from '../operations/connect-ledger.ts';
 import {
   lostReceipts,
   parseCheckpoint,
-  REPAIR,
+  REPAIR_ADVICE,
   whatChanged,
   type CheckpointStore,
   type Divergence,
@@ -99,7 +99,7 @@ async function logsToEnd(
     const checkpoint = notes.get(log);
     const divergence = diverged.find((one) => one.log === log);
     if (divergence?.isDamaged === true)
-      throw new UserError(`${whatChanged(divergence)}. Nothing was changed; first ${REPAIR}`);
+      throw new UserError(`${whatChanged(divergence)}. Nothing was changed; first ${REPAIR_ADVICE}`);
     if (checkpoint === undefined) throw new UserError(`there is no log ${log} with a checkpoint`);
     return { log, checkpoint, divergence };
   });

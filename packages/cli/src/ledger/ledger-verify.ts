@@ -5,20 +5,11 @@ import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
 import { counted } from '@holdfast/base/text';
 import type { LedgerAccess } from '@holdfast/client';
-import { connectLedger } from '../operations/connect-ledger.ts';
-import {
-  isOriginOf,
-  LogCheck,
-  openCheckpoint,
-  parseCheckpoint,
-  readExport,
-  signingKey,
-  verifierKey,
-  type Checkpoint,
-} from '@holdfast/ledger/checkpoints';
+import { readExport, startCheck, type LogCheck } from '@holdfast/ledger/checkpoints';
 import { LedgerRefusedError, type Ledger } from '@holdfast/ledger/client';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
+import { connectLedger } from '../operations/connect-ledger.ts';
 import { asUserError } from './ledger.ts';
 
 export interface LedgerVerifyOptions extends CommonOptions {
@@ -60,7 +51,7 @@ async function checkFile(file: string, notes: readonly string[], call: Call): Pr
     throw new UserError(
       '--entries needs a checkpoint of the log, too: --checkpoint FILE; `holdfast ledger checkpoint` prints one',
     );
-  const check = new LogCheck(await opened(notes, call));
+  const check = await startCheck(call.log, notes, () => trustedKey(call));
   await readExport(createReadStream(file), check).catch((cause: unknown) => {
     throw new UserError(`${file} cannot be read`, { cause });
   });
@@ -79,7 +70,7 @@ async function checkLedger(given: readonly string[], call: Call): Promise<LogChe
     if (status !== 409 && (status !== 404 || notes.length === 0)) asUserError(error);
     refusal = `the ledger does not sign it: ${messageOf(error)}`;
   }
-  const check = new LogCheck(await opened(notes, call));
+  const check = await startCheck(call.log, notes, () => trustedKey(call));
   if (refusal !== undefined) check.note(refusal);
   await readLog(ledger, call.log, check);
   return check;
@@ -129,25 +120,13 @@ function verdict(
   ].join('\n');
 }
 
-/** Checks the signatures with the given key or the application's own, and never with a key that the ledger reports. */
-async function opened(notes: readonly string[], call: Call): Promise<Checkpoint[]> {
-  if (notes.length === 0) return [];
-  const keyOf = await publicKeys(call);
-  return notes.map((note) => {
-    const { origin } = parseCheckpoint(note);
-    if (isOriginOf(origin, call.log)) return openCheckpoint(note, keyOf(origin));
-    throw new UserError(`the checkpoint is about ${origin}, not about the log ${call.log}`);
-  });
-}
-
-async function publicKeys({ options, access }: Call): Promise<(origin: string) => string> {
+/** Returns the given key or the application's own, and never a key that the ledger reports. */
+async function trustedKey({ options, access }: Call): Promise<{ publicKey: string } | { seed: string }> {
   const { publicKey } = options;
-  if (publicKey !== undefined) {
-    const key = publicKey.includes('+') ? publicKey : await textOf(publicKey);
-    return () => key;
-  }
+  if (publicKey !== undefined)
+    return { publicKey: publicKey.includes('+') ? publicKey : await textOf(publicKey) };
   const seed = await (await access()).seed();
-  if (seed !== undefined) return (origin) => verifierKey(origin, signingKey(seed));
+  if (seed !== undefined) return { seed };
   throw new UserError(
     'which key has signed the log? Name it with --public-key; `holdfast ledger key` prints it',
   );

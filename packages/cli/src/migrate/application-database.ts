@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { UserError } from '@holdfast/base';
 import { localDatabase, type LocalDatabase } from '@holdfast/machine';
-import { adminUser, migratorUser } from '@holdfast/mariadb';
+import { adminUser, migratorUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import type { CommandContext, CommonOptions } from '../command.ts';

@@ -1,8 +1,7 @@
 /** `holdfast migrate check-tables` lists the tables of a live database that are unsafe on several servers. */
-import type { RowDataPacket } from 'mysql2/promise';
-import { EXIT_FAILED, UserError } from '@holdfast/base';
-import { describeProblem, tableProblems, tablesIn, tablesQuery } from '@holdfast/mariadb/tables';
-import { readOwnTopology, withTarget } from '@holdfast/migrator';
+import { EXIT_FAILED } from '@holdfast/base';
+import { describeProblem } from '@holdfast/mariadb/tables';
+import { checkTables } from '@holdfast/migrator';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';
@@ -12,13 +11,7 @@ import { namedTopology, type TopologyOptions } from './topology-option.ts';
 export async function migrateCheckTables(options: TopologyOptions, context: CommandContext): Promise<number> {
   const named = namedTopology(options);
   const target = { url: databaseUrl(context), signal: context.interrupted };
-  const { topology, problems } = await withTarget(target, async ({ connection, database }) => {
-    const topology = named ?? (await readOwnTopology(connection));
-    if (topology === undefined)
-      throw new UserError('name the topology to check the tables for: --topology replication or galera');
-    const [rows] = await connection.query<RowDataPacket[]>(tablesQuery(database));
-    return { topology, problems: tablesIn(rows).flatMap((table) => tableProblems(table, topology)) };
-  });
+  const { topology, problems } = await checkTables(target, named);
   if (options.json === true) printJson(context, { topology, problems });
   else if (problems.length === 0) print(context, `all tables are safe on ${topology}`);
   // Errors come last, because Kubernetes keeps the end of a container's output.

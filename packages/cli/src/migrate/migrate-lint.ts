@@ -12,7 +12,6 @@ import {
   parseRecording,
   problemAnnotations,
   recordingName,
-  type LintOptions,
   type LintReport,
   type StatementRecording,
 } from '@holdfast/migrator/lint';
@@ -72,7 +71,7 @@ async function lint(
 function beginning(
   { from, context }: MigrateLintOptions,
   { env }: CommandContext,
-): Pick<LintOptions, 'url' | 'from'> {
+): { readonly url?: string; readonly from?: string } {
   const url = env['DATABASE_URL'] ?? '';
   if (url === '') return from === undefined ? {} : { from };
   if (from === undefined) return { url };

@@ -1,17 +1,10 @@
 /** `holdfast migrate record` records the statements that the running version sends, for `migrate lint`. */
 import { join } from 'node:path';
-import { readIfThere, writeFileSafely } from '@holdfast/base/files';
-import { serviceOf } from '@holdfast/mariadb';
 import {
-  mergedRecordings,
-  parseRecording,
   recordingName,
-  recordingText,
-  recordStatements,
-  type RecordedStatement,
+  recordToFile,
   type RecordProgress,
-  type StatementRecord,
-  type StatementRecording,
+  type WrittenRecording,
 } from '@holdfast/migrator/lint';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
@@ -27,8 +20,6 @@ export interface MigrateRecordOptions extends CommonOptions {
   readonly anew?: boolean;
 }
 
-const nothing: StatementRecording = { statements: [], rows: [] };
-
 /**
  * Records until the time is up or Ctrl-C, and merges the statements into the file.
  * @returns 0
@@ -41,10 +32,10 @@ export async function migrateRecord(
   const durationMs = durationOf('--for', options.for);
   const database = await databaseToRecord(folder, options, context);
   const file = options.recording ?? join(database.folder, recordingName);
-  // The file is read first, so that an unreadable one is reported before anything is recorded.
-  const before = options.anew === true ? nothing : await recordingIn(file);
   const { url, accounts } = database;
-  const record = await recordStatements({
+  const written = await recordToFile({
+    file,
+    isReplaced: options.anew === true,
     url,
     durationMs,
     ...(accounts === undefined ? {} : { accounts }),
@@ -53,22 +44,10 @@ export async function migrateRecord(
       print(context, describeProgress(event, options.for), 'stderr');
     },
   });
-  const recording = mergedRecordings(before, { statements: record.statements.map(named), rows: [] });
-  await writeFileSafely(file, recordingText(recording));
-  const added = recording.statements.length - before.statements.length;
-  if (options.json === true) printJson(context, { file, added, ...recording, counts: record.counts });
-  else for (const line of describeRecord(record, { file, added, recording })) print(context, line);
+  const { added, recording, counts } = written;
+  if (options.json === true) printJson(context, { file, added, ...recording, counts });
+  else for (const line of describeRecord(file, written)) print(context, line);
   return 0;
-}
-
-async function recordingIn(file: string): Promise<StatementRecording> {
-  const text = await readIfThere(file);
-  return text === undefined ? nothing : parseRecording(file, text);
-}
-
-/** Replaces account names by the names of their services. */
-function named(statement: RecordedStatement): RecordedStatement {
-  return { ...statement, seen: (statement.seen ?? []).map(serviceOf) };
 }
 
 function describeProgress(event: RecordProgress, time: string): string {
@@ -82,13 +61,7 @@ function describeProgress(event: RecordProgress, time: string): string {
   }
 }
 
-interface Written {
-  readonly file: string;
-  readonly added: number;
-  readonly recording: StatementRecording;
-}
-
-function describeRecord({ counts }: StatementRecord, { file, added, recording }: Written): string[] {
+function describeRecord(file: string, { counts, added, recording }: WrittenRecording): string[] {
   const { seen, unclear, refused, beyond } = counts;
   const left: readonly (readonly [number, string])[] = [
     [unclear, 'whose literals could not be separated from the SQL'],

@@ -2,8 +2,7 @@
  * `holdfast migrate wait`. An init container runs it before every instance, so it is apart from the other commands and
  * loads none of the code that applies migrations.
  */
-import type { ReportWait } from '@holdfast/mariadb';
-import { waitForMigrations } from '@holdfast/migrator';
+import { waitForMigrations, type ReportWait } from '@holdfast/migrator';
 import { isSupersededIn, readMigrations } from '@holdfast/migrator/files';
 import { durationOf } from '../duration-option.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';

@@ -3,21 +3,21 @@
  * Job migrates without any Kubernetes permissions. The code for a running application is loaded on demand.
  */
 import { writeFile } from 'node:fs/promises';
-import { locateApp } from '@holdfast/spec';
-import { EXIT_FAILED, UserError } from '@holdfast/base';
-import { counted } from '@holdfast/base/text';
-import { connect } from '@holdfast/client';
-import type { Status } from '@holdfast/engine/status';
-import { waitForDatabase } from '@holdfast/mariadb';
 import {
   describeBackfill,
   failureText,
   migrationStatus,
   runMigrations,
+  waitForDatabase,
   type FileStatus,
   type MigrationReport,
 } from '@holdfast/migrator';
 import { failureReportText, reportText, type ReleasePhase } from '@holdfast/migrator/files';
+import { locateApp } from '@holdfast/spec';
+import { EXIT_FAILED, UserError } from '@holdfast/base';
+import { counted } from '@holdfast/base/text';
+import { connect } from '@holdfast/client';
+import type { Status } from '@holdfast/engine/status';
 import { durationOf } from '../duration-option.ts';
 import type { ChangeOptions } from '../change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';

@@ -4,7 +4,7 @@
  */
 import { connect, onPlatform } from '@holdfast/client';
 import { localDatabase } from '@holdfast/machine';
-import { migratorUser } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { loadApp } from '@holdfast/spec/parse';
 import { requireContextForNamespace } from '../cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';

@@ -7,7 +7,7 @@ import {
   forcedLoss,
   SESSIONS_STAY,
   siteFacts,
-} from '@holdfast/backup/status';
+} from '@holdfast/backup/site';
 import { EXIT_FAILED, UserError, withTargetFlags } from '@holdfast/base';
 import { counted, timeText } from '@holdfast/base/text';
 import { connect, targetFlags } from '@holdfast/client';

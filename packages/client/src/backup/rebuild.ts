@@ -1,5 +1,5 @@
 /** What each platform provides for the restore of a whole installation. */
-import type { ApplicationState, ArchiveSource, RestoreRequest, RestoreResult } from '@holdfast/backup';
+import type { ApplicationState, ArchiveSource, RequestOf, ResultOf } from '@holdfast/backup';
 import type { SecretStore } from '../secrets/secret-store.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 
@@ -35,8 +35,8 @@ export interface Rebuild extends BackupAccess {
   adoptSecrets(state: ApplicationState, progress: ShowProgress): Promise<void>;
   /** @param state null if the secrets cannot be opened, so that new ones are generated */
   restore(
-    planned: Pick<RestoreRequest, 'source' | 'plan' | 'volumes' | 'holdsMigrations'>,
+    planned: Pick<RequestOf<'restore'>, 'source' | 'plan' | 'volumes' | 'holdsMigrations'>,
     state: ApplicationState | null,
     progress: ShowProgress,
-  ): Promise<RestoreResult>;
+  ): Promise<ResultOf<'restore'>>;
 }

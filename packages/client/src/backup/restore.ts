@@ -6,8 +6,8 @@ import {
   type ArchiveSource,
   type RequestOf,
   type RestorePlan,
-  type RestoreResult,
   type RestoreTarget,
+  type ResultOf,
   type VolumesRequest,
 } from '@holdfast/backup';
 import { messageOf, UserError } from '@holdfast/base';
@@ -36,7 +36,7 @@ export interface PlannedRestore {
 }
 
 export interface FinishedRestore extends Pick<
-  RestoreResult,
+  ResultOf<'restore'>,
   'undo' | 'undoTarget' | 'replaced' | 'inexact' | 'prepared'
 > {
   /** The logs of the ledger that continue under a new origin. */

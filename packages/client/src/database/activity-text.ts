@@ -1,6 +1,6 @@
 /** Describes the performance of a statement, for the command line and the dashboard. Pure. */
 import { duration } from '@holdfast/base/text';
-import { planChange, type Performance, type RankedQuery } from '@holdfast/mariadb/activity';
+import { planChange, type Performance, type RankedQuery } from '@holdfast/sql-proxy/statistics';
 
 /** Returns `0.25 ms`, `38 ms` or `4.2 s`. */
 export function shortDuration(ms: number): string {

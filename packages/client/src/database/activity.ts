@@ -1,13 +1,8 @@
 /** Shows and ends what the database does now, and ranks its statements over time. */
 import { defined, messageOf, OperationError, UserError } from '@holdfast/base';
-import type {
-  KillOutcome,
-  QueryRanking,
-  RankingRequest,
-  ServerActivity,
-  ServerConnection,
-} from '@holdfast/mariadb/activity';
+import type { KillOutcome, ServerActivity, ServerConnection } from '@holdfast/mariadb/activity';
 import { hasSqlProxy, type App, type ManagedDatabase } from '@holdfast/spec';
+import type { QueryRanking, RankingRequest } from '@holdfast/sql-proxy/statistics';
 
 /** The platform's part. `PlatformAccess.activity` returns it. */
 export interface ActivityAccess {

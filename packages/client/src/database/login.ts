@@ -1,6 +1,6 @@
 /** Finds the account that `--login` names. Pure. */
 import { UserError } from '@holdfast/base';
-import { declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb';
+import { declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import { servicesWithAccount, type App } from '@holdfast/spec';
 
 /** @throws UserError when the application has no such account */

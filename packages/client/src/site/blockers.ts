@@ -4,7 +4,7 @@
  */
 import { tmpdir } from 'node:os';
 import { hasSecret } from '@holdfast/backup';
-import type { Inspection } from '@holdfast/backup/status';
+import type { Inspection } from '@holdfast/backup/site';
 import { messageOf, pollUntil } from '@holdfast/base';
 import type { AppStatus } from '@holdfast/engine/status';
 import {
@@ -17,7 +17,7 @@ import {
 } from '@holdfast/migrator';
 import { divideByContract } from '@holdfast/migrator/files';
 import { requireNoInterruptedImport } from '@holdfast/migrator/import';
-import { altersTable, isPlainSetting, leadingWords } from '@holdfast/migrator/lint';
+import { mayFailOnRows } from '@holdfast/migrator/lint';
 import type { App } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
@@ -132,18 +132,6 @@ export function statementBlocker(
   if (mayFailOnRows(sql)) return blocker('may fail on the existing rows, which a dry run does not have');
   if (error !== undefined) return blocker(`fails in a dry run (${error})`);
   return changes === undefined ? blocker(`had no dry run (${withoutShadow})`) : undefined;
-}
-
-const SCHEMA_ONLY = /^(?:CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|PROCEDURE|FUNCTION|EVENT|SEQUENCE)|DROP)\b/;
-/** The words with which a schema change reads, converts or constrains rows. */
-const ABOUT_ROWS =
-  /\b(?:UNIQUE|PRIMARY|(?<!ADD )KEY|SERIAL|SPATIAL|REFERENCES|CHECK|MODIFY|CHANGE|CONVERT|ENGINE|ROW_FORMAT|PARTITION|AS|JSON NOT|DEFAULT(?= \())\b/;
-
-/** What is not recognized may fail. */
-function mayFailOnRows(sql: string): boolean {
-  const words = leadingWords(sql, Infinity).join(' ');
-  if (/^CREATE (?:OR REPLACE )?TABLE\b/.test(words)) return /\bSELECT\b/.test(words);
-  return altersTable(sql) ? ABOUT_ROWS.test(words) : !SCHEMA_ONLY.test(words) && !isPlainSetting(sql);
 }
 
 /** Compares this site's files with the primary site's journal. Pure. */

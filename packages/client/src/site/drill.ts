@@ -1,5 +1,5 @@
 /** Rehearses a forced promotion on a scratch copy of a replica site. The primary site notices nothing. */
-import { forcedLoss, type Rehearsal } from '@holdfast/backup/status';
+import { forcedLoss, type Rehearsal } from '@holdfast/backup/site';
 import { messageOf, OperationError, UserError } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
 import { connect } from '../connect.ts';

@@ -8,11 +8,11 @@ import {
   describeBlockers,
   FORCE,
   isOpen,
-  type BackupStatus,
   type Inspection,
   type PromotionOrder,
   type StoredPromotion,
-} from '@holdfast/backup/status';
+} from '@holdfast/backup/site';
+import type { BackupStatus } from '@holdfast/backup/status';
 import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
 import { timeText } from '@holdfast/base/text';
 import { holdReason } from '@holdfast/mariadb/tables';

@@ -1,16 +1,8 @@
 /** Sets up a replica site, and reports on it. Following is planned first, so that the caller can show what is at stake and ask. */
+import type { RequestOf, ResultOf } from '@holdfast/backup';
 import { isBucket } from '@holdfast/backup/options';
-import {
-  hasOnlyCopy,
-  isOpen,
-  NO_SITE,
-  type BackupStatus,
-  type Inspection,
-  type SiteComparison,
-  type SiteRequest,
-  type SiteResult,
-  type SiteStatus,
-} from '@holdfast/backup/status';
+import { hasOnlyCopy, isOpen, type Inspection, type SiteComparison } from '@holdfast/backup/site';
+import { NO_SITE, type BackupStatus, type SiteStatus } from '@holdfast/backup/status';
 import { OperationError, UserError } from '@holdfast/base';
 import type { Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
@@ -32,10 +24,10 @@ export const NO_KEY =
 /** Sends a request to the site's backup process, and passes its warnings on. */
 export async function siteRequest(
   access: BackupAccess,
-  request: SiteRequest,
+  request: RequestOf<'site'>,
   { notify }: Target,
   progress?: ShowProgress,
-): Promise<SiteResult> {
+): Promise<ResultOf<'site'>> {
   if (access.app.backup?.site === undefined) throw new UserError(NO_SITE);
   const result = await access.run('site', request, progress);
   for (const warning of result.warnings ?? []) notify(`warning: ${warning}`);
@@ -110,7 +102,7 @@ export async function inspectPrimary(
   return inspection;
 }
 
-export interface SiteReport extends Pick<SiteResult, 'status' | 'promotion'> {
+export interface SiteReport extends Pick<ResultOf<'site'>, 'status' | 'promotion'> {
   /** Why a planned promotion would be refused. */
   readonly blockers: readonly string[];
   /** What a promotion checks in addition, because it cannot be known now. One sentence each. */

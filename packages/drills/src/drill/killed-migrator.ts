@@ -15,10 +15,10 @@ import {
   closeConnection,
   connectionOptions,
   connectionUrl,
-  DRILL_SCHEMA,
   errorNumber,
   parseConnectionUrl,
 } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { Interrupted } from '../load/interrupted.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';

@@ -4,7 +4,8 @@
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError, sleep } from '@holdfast/base';
-import { closeConnection, connectionOptions, DRILL_SCHEMA, errorNumber } from '@holdfast/mariadb';
+import { closeConnection, connectionOptions, errorNumber } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { Interrupted } from '../load/interrupted.ts';
 import { NO_SUCH_TABLE } from './old-version.ts';
 import {

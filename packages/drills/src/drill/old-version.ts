@@ -4,7 +4,8 @@
  */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { messageOf, sleep } from '@holdfast/base';
-import { closeConnection, connectionOptions, DRILL_SCHEMA, errorNumber } from '@holdfast/mariadb';
+import { closeConnection, connectionOptions, errorNumber } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { WRITE_PAUSE, WRITES_TIMEOUT } from './writes.ts';
 
 const STATEMENTS = [

@@ -2,8 +2,8 @@
 import { defined, messageOf, OperationError, sleep } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
 import { scopeOf, type Status } from '@holdfast/engine/status';
-import { DRILL_SCHEMA } from '@holdfast/mariadb';
 import { failoverReadiness } from '@holdfast/mariadb-ha/status';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { hasSqlProxy, servicesWithAccount, type App } from '@holdfast/spec';
 import { Interrupted } from '../load/interrupted.ts';

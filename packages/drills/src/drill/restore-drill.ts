@@ -6,7 +6,7 @@ import { DRILL_TABLE } from '@holdfast/backup';
 import { counted, timeText } from '@holdfast/base/text';
 import { connect, type Target } from '@holdfast/client';
 import type { ShowProgress } from '@holdfast/client/backup';
-import { DRILL_SCHEMA } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { connect as connectDatabase, disconnect } from '@holdfast/migrator';
 
 export const RESTORE_DRILL = {

@@ -1,6 +1,7 @@
 /** The writes that a drill makes itself, so that there is something to lose. */
 import { abortable, pollUntil, UserError } from '@holdfast/base';
-import { DRILL_SCHEMA, parseConnectionUrl } from '@holdfast/mariadb';
+import { parseConnectionUrl } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { Interrupted } from '../load/interrupted.ts';
 
 /** The pause between two writes, in ms. */

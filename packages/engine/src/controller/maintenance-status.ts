@@ -1,5 +1,5 @@
 /** Says whether maintenance has taken effect, on both platforms. Pure. */
-import { eventHoldOf } from '@holdfast/mariadb-ha/status';
+import { eventHoldOf } from '@holdfast/mariadb-ha/settings';
 import { bypassPath } from '@holdfast/router/config';
 import type { Status } from '../platform/status.ts';
 import { isHeld, servingOf, withServing } from '../release/serving.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unquoted } from '@holdfast/base/text';
-import { diagnose } from '@holdfast/mariadb/server';
+import { diagnose } from '@holdfast/mariadb-ha/testing';
 import { failureText } from '@holdfast/migrator';
 import { MigrationFailure, type MigrationFile, type Statement } from '@holdfast/migrator/testing';
 import { HEALTHY, service } from '../../test/statuses.ts';

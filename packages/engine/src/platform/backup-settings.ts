@@ -1,5 +1,5 @@
 /** Derives the settings of the backup process from an application. Pure. */
-import type { BackupSettings } from '@holdfast/backup/status';
+import type { BackupSettings } from '@holdfast/backup/options';
 import { defined } from '@holdfast/base';
 import { shapingSettings } from '@holdfast/mariadb-ha/backup';
 import { stopsForRestore, type App } from '@holdfast/spec';

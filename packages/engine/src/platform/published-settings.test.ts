@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declaredUser, serviceUser } from '@holdfast/mariadb';
-import { POLICY_KEY } from '@holdfast/mariadb/testing';
+import { POLICY_KEY } from '@holdfast/mariadb-ha/testing';
+import { declaredUser, serviceUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
 import { publishedSettings } from './published-settings.ts';

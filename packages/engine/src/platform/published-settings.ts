@@ -1,4 +1,4 @@
-import { settingsWithPolicy } from '@holdfast/mariadb';
+import { settingsWithPolicy } from '@holdfast/mariadb-ha/settings';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { servicesWithAccount, type App } from '@holdfast/spec';
 

@@ -4,8 +4,8 @@ import { client as callClient, OtherRelease, type Remote } from '@holdfast/base/
 import type { Target } from '@holdfast/client';
 import { managedDatabase, requireStatistics, type ActivityAccess } from '@holdfast/client/database';
 import { fetchFromPod, RESOURCE_TYPES } from '@holdfast/kube';
-import { migratorUser } from '@holdfast/mariadb';
 import type { AgentActivity } from '@holdfast/mariadb-ha/agent';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '@holdfast/mariadb/activity';
 import { accountsSecret } from '../platform/objects/database-objects.ts';
 import { PORTS } from '../platform/objects/names.ts';

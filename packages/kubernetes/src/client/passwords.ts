@@ -2,7 +2,7 @@
 import { UserError } from '@holdfast/base';
 import { untilApplied, type PasswordRotation } from '@holdfast/client/database';
 import { fetchFromPod, RESOURCE_TYPES } from '@holdfast/kube';
-import { migratorUser, parseConnectionUrl } from '@holdfast/mariadb';
+import { parseConnectionUrl } from '@holdfast/mariadb';
 import {
   accountsDigest,
   activateNextValues,
@@ -12,8 +12,9 @@ import {
   revokeOldValues,
   type AccountFiles,
   type FileChanges,
-} from '@holdfast/mariadb-ha/agent';
+} from '@holdfast/mariadb-ha/accounts';
 import { agentStateSchema } from '@holdfast/mariadb-ha/status';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import { databaseServers, namesOf, PORTS } from '../platform/objects/names.ts';
 import { MIGRATOR_KEY } from '../platform/objects/service-environment.ts';

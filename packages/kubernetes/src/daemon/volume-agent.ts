@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { LocalVolume, volumeServer } from '@holdfast/backup/volumes';
 import { OperationError, type DaemonContext } from '@holdfast/base';
 import { serveLive } from '@holdfast/base/liveness';
-import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { groupCertificate } from '@holdfast/mariadb-ha/accounts';
 import { LIVE_PORT } from '../platform/objects/own-probes.ts';
 import { AGENT_MOUNTS, AGENT_PORT } from '../platform/volumes/agent-protocol.ts';
 

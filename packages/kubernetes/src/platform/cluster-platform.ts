@@ -21,7 +21,7 @@ import {
   RESOURCE_TYPES,
   type KubeClient,
 } from '@holdfast/kube';
-import { makeGroupCertificate } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { requireSameName } from '@holdfast/mariadb/options';
 import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
 import { HISTORY_KEY } from '@holdfast/router/plan';

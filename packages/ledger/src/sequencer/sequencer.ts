@@ -3,7 +3,7 @@
  * next batch. After any failure it starts again from the state in the database.
  */
 import { messageOf, sleep } from '@holdfast/base';
-import { syncTablePrivileges } from '@holdfast/mariadb';
+import { syncTablePrivileges } from '@holdfast/mariadb/accounts';
 import { FIND_SUBMISSION } from '@holdfast/mariadb/tables';
 import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
@@ -11,12 +11,12 @@ import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
 import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
-import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';
+import { hasLostRace, isLocked, isRefusal, LedgerSession } from './ledger-session.ts';
 import {
   isHeldAt,
   releaseLease,
-  renewLease,
   RENEW_EVERY,
+  renewLease,
   takeLease,
   type SequencerIdentity,
   type SequencerLease,

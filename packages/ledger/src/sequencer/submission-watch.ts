@@ -39,7 +39,8 @@ export class SubmissionWatch implements Disposable {
   async #wait(): Promise<void> {
     const closed = this.#closing.signal;
     try {
-      const { connection } = await (this.#session ??= this.#open());
+      this.#session ??= this.#open();
+      const { connection } = await this.#session;
       closed.throwIfAborted();
       await timedQuery(connection, { sql: AWAIT_SUBMISSION, timeout: TIMEOUT_MS, closed });
     } catch {

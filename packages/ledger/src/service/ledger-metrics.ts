@@ -35,7 +35,8 @@ export class LedgerMetrics {
   }
 
   async text({ state }: SequencerState, queued: number): Promise<string> {
-    this.#histograms = await (this.#loading ??= makeHistograms());
+    this.#loading ??= makeHistograms();
+    this.#histograms = await this.#loading;
     const own = samples({
       holdfast_ledger_leading: state === 'leading',
       holdfast_ledger_halted: state === 'halted',

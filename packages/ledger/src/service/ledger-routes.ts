@@ -20,7 +20,7 @@ import { logNamed, submissionOf, submissionsOf } from './submissions.ts';
 export interface RouteDependencies {
   readonly queue: AppendQueue;
   readonly reader: LogReader;
-  readonly news: GrowthNotifier;
+  readonly growth: GrowthNotifier;
   readonly guard: LogGuard;
   readonly metrics: LedgerMetrics;
   readonly state: () => SequencerState;
@@ -209,7 +209,7 @@ export class LedgerRoutes {
 
   /** @param wait how long to wait for the entry to be numbered, in seconds */
   async #receipt(log: string, key: string, wait: number): Promise<LedgerResponse> {
-    const { queue, reader, news } = this.#parts;
+    const { queue, reader, growth } = this.#parts;
     const end = Date.now() + Math.min(wait * 1_000, RESPONSE_TIMEOUT_MS);
     queue.wake();
     let receipt: Receipt | undefined;
@@ -217,7 +217,7 @@ export class LedgerRoutes {
       receipt = await reader.receipt(log, key);
       return receipt === undefined && Date.now() < end ? 'later' : 'over';
     };
-    await news.watch(log, look, () => Math.min(RECEIPT_POLL_MS, Math.max(0, end - Date.now())));
+    await growth.watch(log, look, () => Math.min(RECEIPT_POLL_MS, Math.max(0, end - Date.now())));
     if (receipt !== undefined) return { status: 200, body: receipt };
     throw new HttpError(404, `the log ${log} has no entry with this key yet`);
   }

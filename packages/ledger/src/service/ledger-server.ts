@@ -121,7 +121,10 @@ function follow(
 }
 
 function send(response: ServerResponse, { status, body, headers }: LedgerResponse): void {
-  if (response.headersSent) return void response.destroy();
+  if (response.headersSent) {
+    response.destroy();
+    return;
+  }
   const isText = typeof body === 'string';
   response.writeHead(status, {
     'content-type': isText ? 'text/plain; charset=utf-8' : 'application/json',

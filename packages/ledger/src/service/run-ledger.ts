@@ -30,7 +30,7 @@ export async function runLedger(
   const { databaseUrl: url, host, port, address, instance, app } = settings;
   const reader = new LogReader(url);
   const queue = new AppendQueue();
-  const news = new GrowthNotifier();
+  const growth = new GrowthNotifier();
   const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
   guard.onCheckDue = () => queue.wake();
   const followers = new Followers(reader);
@@ -49,7 +49,7 @@ export async function runLedger(
         reader.noteCommitted({ log: name, size: after.tree.size });
         followers.noteSize(name, after.tree.size);
       }
-      news.tell(heads.map((head) => head.log));
+      growth.tell(heads.map((head) => head.log));
     },
     onState: (next) => {
       if (!isDeepStrictEqual(state, next)) log(describe(next), LEVELS[next.state]);
@@ -58,7 +58,7 @@ export async function runLedger(
       if (next.state === 'standby') queue.sendElsewhere();
     },
   });
-  const routes = new LedgerRoutes({ queue, reader, news, guard, metrics, state: () => state });
+  const routes = new LedgerRoutes({ queue, reader, growth, guard, metrics, state: () => state });
   const server = ledgerServer({
     metrics: () => metrics.text(state, queue.length),
     routes,

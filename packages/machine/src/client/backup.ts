@@ -1,6 +1,6 @@
 /** Reaches the backups of an application on this machine. The operations run in this process, also while it is stopped. */
 import { runOperation } from '@holdfast/backup';
-import type { BackupSettings } from '@holdfast/backup/status';
+import type { BackupSettings } from '@holdfast/backup/options';
 import type { Environment } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '@holdfast/client/backup';

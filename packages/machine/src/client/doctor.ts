@@ -6,7 +6,7 @@ import { hostAndPort } from '@holdfast/base/network';
 import { findProgram, PACKAGES, version, type Program } from '@holdfast/base/processes';
 import { listed } from '@holdfast/base/text';
 import { backupFindings, dotenvFinding, keyFindings, type Finding, type Target } from '@holdfast/client';
-import { compareSeries, parseVersion, seriesOf, TESTED_SERIES } from '@holdfast/mariadb/server';
+import { compareSeries, parseVersion, seriesOf, TESTED_SERIES } from '@holdfast/mariadb/installation';
 import type { App } from '@holdfast/spec';
 import { dotenvClashes, loadApp } from '@holdfast/spec/parse';
 import { isKeyExported } from '../platform/backup/key-files.ts';

@@ -1,6 +1,7 @@
 /** Finds the database of an application on this machine, for tools that connect to it directly. */
 import { UserError, type Environment } from '@holdfast/base';
-import { connectionUrl, serviceUser } from '@holdfast/mariadb';
+import { connectionUrl } from '@holdfast/mariadb';
+import { serviceUser } from '@holdfast/mariadb/accounts';
 import { servicesWithAccount, type App } from '@holdfast/spec';
 import { externalUrl } from '../platform/database/external-database.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';

@@ -3,24 +3,20 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '@holdfast/base/files';
 import { untilApplied, type PasswordRotation } from '@holdfast/client/database';
-import {
-  adminUser,
-  connectionUrl,
-  GROUP_CERTIFICATE,
-  probeDatabase,
-  type DatabaseProbeResult,
-} from '@holdfast/mariadb';
+import { connectionUrl, probeDatabase, type DatabaseProbeResult } from '@holdfast/mariadb';
 import {
   activateNextValues,
-  BEFORE,
+  PREVIOUS_PREFIX,
   generateNextValues,
+  GROUP_CERTIFICATE,
   keepsCertificate,
-  NEXT,
+  NEXT_PREFIX,
   replaceValue,
   revokeOldValues,
   type AccountFiles,
   type FileChanges,
-} from '@holdfast/mariadb-ha/agent';
+} from '@holdfast/mariadb-ha/accounts';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import { isDatabaseServer } from '../platform/processes/process-record.ts';
 import type { StateFolder } from '../platform/state/state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
@@ -45,7 +41,7 @@ export class MachinePasswords implements PasswordRotation {
 
   async begin(): Promise<void> {
     await this.#write(generateNextValues(await this.#files()));
-    const next = (await this.#files())[NEXT + adminUser];
+    const next = (await this.#files())[NEXT_PREFIX + adminUser];
     if (next !== undefined) await this.#everyServer(({ answers }) => answers, next);
   }
 
@@ -54,7 +50,7 @@ export class MachinePasswords implements PasswordRotation {
   }
 
   async end(): Promise<void> {
-    const before = (await this.#files())[BEFORE + adminUser];
+    const before = (await this.#files())[PREVIOUS_PREFIX + adminUser];
     await this.#write(revokeOldValues(await this.#files()));
     if (before !== undefined) await this.#everyServer((answer) => !answer.answers && answer.refused, before);
   }

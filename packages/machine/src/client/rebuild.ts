@@ -3,8 +3,13 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { compactTime, identityOf, type ApplicationState } from '@holdfast/backup';
-import { cloudVariables, credentialKeys } from '@holdfast/backup/options';
-import { KEY_SEED_BYTES, settingsAt, type BackupSettings } from '@holdfast/backup/status';
+import {
+  cloudVariables,
+  credentialKeys,
+  KEY_SEED_BYTES,
+  settingsAt,
+  type BackupSettings,
+} from '@holdfast/backup/options';
 import { defined, messageOf, UserError } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import type { Target } from '@holdfast/client';

@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 import { messageOf, type Environment } from '@holdfast/base';
 import type { OneOffCommand, Target } from '@holdfast/client';
 import { requireService } from '@holdfast/engine/status';
-import { migratorUser, serviceUser } from '@holdfast/mariadb';
+import { migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasDatabaseAccount } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import { runningEndpoints } from '../platform/instances/running-endpoints.ts';

@@ -11,8 +11,8 @@ import {
 } from '@holdfast/base/metrics';
 import type { Status } from '@holdfast/engine/status';
 import { statusMetrics, type ReconcileCounts } from '@holdfast/engine/watchers';
-import { adminUser } from '@holdfast/mariadb';
 import { serverMetrics } from '@holdfast/mariadb-ha/server';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import { routerMetrics } from '@holdfast/router/runtime';
 import { proxyMetrics } from '@holdfast/sql-proxy';
 import { storedPassword } from '../client/database.ts';

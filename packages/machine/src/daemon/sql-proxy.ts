@@ -1,30 +1,23 @@
 /** `holdfast sql-proxy` is the SQL proxy of an application on a machine. */
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { createLogger, pollUntil, textIn, type DaemonContext } from '@holdfast/base';
+import { createLogger, textIn, type DaemonContext } from '@holdfast/base';
 import { listenOnSocket, serve } from '@holdfast/base/calls';
+import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/accounts';
+import type { Account } from '@holdfast/mariadb/accounts';
+import { passwordHashes, Routes, SqlProxy, type PasswordHashes } from '@holdfast/sql-proxy';
+import { remoteUpdates, singleServerFeed, type AgentAddress, type Role } from '@holdfast/sql-proxy/agent';
+import { QueryStore, rankQueries } from '@holdfast/sql-proxy/statistics';
 import {
   START_VARIABLE,
   type ProxyControl,
   type ProxyStart,
   type ProxyTarget,
 } from '../platform/database/sql-proxy-control.ts';
-import type { Account } from '@holdfast/mariadb';
-import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/agent';
-import { QueryStore, rankQueries } from '@holdfast/mariadb/activity';
-import { passwordHashes, SqlProxy, type PasswordHashes } from '@holdfast/sql-proxy';
-import {
-  DRAIN_TIMING,
-  remoteNews,
-  Routes,
-  singleServerFeed,
-  type AgentAddress,
-  type Role,
-} from '@holdfast/sql-proxy/routing';
 
 const HOST = '127.0.0.1';
-/** This address stands for the news that the proxy makes itself, because a single server has no agent. */
-const OWN_NEWS: AgentAddress = { host: HOST, port: 0 };
+/** This address stands for the routing updates that the proxy makes itself, because a single server has no agent. */
+const OWN_FEED: AgentAddress = { host: HOST, port: 0 };
 /** A file that is replaced within the resolution of the folder's time is noticed after this many ms. */
 const ACCOUNTS_MAX_AGE = 1_000;
 const clock = (): number => performance.now();
@@ -41,7 +34,7 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
   );
   const routes = new Routes({
     sourceAt: (agent) =>
-      agent.port === OWN_NEWS.port ? single : remoteNews(agent, () => accounts().migrator.password),
+      agent.port === OWN_FEED.port ? single : remoteUpdates(agent, () => accounts().migrator.password),
     clock,
     log,
   });
@@ -66,14 +59,12 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
       single.resume();
       single.publish();
       routes.seed(
-        'port' in next.servers ? [OWN_NEWS] : next.servers.agentPorts.map((port) => ({ host: HOST, port })),
+        'port' in next.servers ? [OWN_FEED] : next.servers.agentPorts.map((port) => ({ host: HOST, port })),
       );
     },
     async drain(onDrained, signal) {
       routes.hold(true);
-      const haveLeft = (): boolean => proxy.sessions.every(({ server }) => server === undefined);
-      const { poll: interval, limit: timeout } = DRAIN_TIMING;
-      await Promise.all([single.drainServer(), pollUntil(haveLeft, { interval, timeout })]);
+      await Promise.all([single.drainServer(), proxy.untilSessionsLeft()]);
       onDrained();
       if (!signal.aborted) await once(signal, 'abort');
       routes.hold(false);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { client, overHttp } from '@holdfast/base/calls';
 import { ACTIVITY_PATH, PROOF_HEADER, watchProof } from '@holdfast/mariadb/activity';
-import { sendReport } from '@holdfast/sql-proxy/routing';
+import { sendReport } from '@holdfast/sql-proxy/statistics';
 import { activityApi, type AgentActivity } from './activity-api.ts';
 import { routeListener } from './routes.ts';
 

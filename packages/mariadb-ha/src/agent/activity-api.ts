@@ -5,24 +5,28 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { httpListener, serve } from '@holdfast/base/calls';
-import { serviceOf, type DatabaseAccounts } from '@holdfast/mariadb';
+import { serviceOf } from '@holdfast/mariadb/accounts';
 import {
   ACTIVITY_PATH,
   PROOF_HEADER,
   provesWatch,
-  QueryStore,
-  rankQueries,
   schemaChangedAt,
   serverActivity,
-  type QueryRanking,
-  type RankingRequest,
   type ServerActivity,
 } from '@holdfast/mariadb/activity';
-import { provenAccount, STATEMENTS_PATH } from '@holdfast/sql-proxy/routing';
+import { provenAccount } from '@holdfast/sql-proxy/agent';
+import {
+  QueryStore,
+  rankQueries,
+  STATEMENTS_PATH,
+  type QueryRanking,
+  type RankingRequest,
+} from '@holdfast/sql-proxy/statistics';
 import { serverPaths } from '../server/server-config.ts';
-import { parseAccounts, readAccountFiles } from './account-files.ts';
+import { parseAccounts, readAccountFiles } from '../accounts/account-files.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { headerOf, jsonBody, type Exchange, type Routes } from './routes.ts';
+import type { DatabaseAccounts } from '../accounts/database-accounts.ts';
 
 export interface AgentActivity extends ServerActivity {
   /** When it began to record, in ms since the epoch. */

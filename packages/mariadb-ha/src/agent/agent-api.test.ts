@@ -19,7 +19,7 @@ async function request(
   const routes = agentApi({
     member: undefined,
     children: new ChildWatch(() => undefined),
-    news: undefined,
+    updateFeed: undefined,
     applicationAccounts: () => [MIGRATOR],
     state: () => Promise.resolve(state),
     metrics: () => Promise.resolve(''),

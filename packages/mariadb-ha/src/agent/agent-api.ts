@@ -9,12 +9,12 @@ import { TLSSocket } from 'node:tls';
 import { httpListener, only, serve } from '@holdfast/base/calls';
 import { liveText } from '@holdfast/base/liveness';
 import { LONGEST_WATCH, PROOF_HEADER } from '@holdfast/mariadb/activity';
-import { NEWS_PATH, serveNews } from '@holdfast/sql-proxy/routing';
+import { serveUpdates, UPDATES_PATH } from '@holdfast/sql-proxy/agent';
 import type { BackupServer } from '../backup/backup-server.ts';
 import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import { EXIT_PATH } from './exit-watch.ts';
-import { groupTls } from './group-tls.ts';
+import { groupTls } from '../accounts/group-tls.ts';
 import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 import {
@@ -86,7 +86,7 @@ export function agentApi(
     | 'confirmedEventHold'
     | 'mayWatch'
     | 'watch'
-    | 'news'
+    | 'updateFeed'
     | 'applicationAccounts'
     | 'children'
   >,
@@ -113,9 +113,10 @@ export function agentApi(
       const use = await agent.watch(ms);
       return use === undefined ? NO_SERVER : json(use);
     },
-    [`POST ${NEWS_PATH}`]: ({ request, response }: Exchange) => {
-      if (agent.news === undefined) response.writeHead(503, { connection: 'close' }).end('it is starting');
-      else serveNews(agent.news, agent.applicationAccounts(), request, response);
+    [`POST ${UPDATES_PATH}`]: ({ request, response }: Exchange) => {
+      if (agent.updateFeed === undefined)
+        response.writeHead(503, { connection: 'close' }).end('it is starting');
+      else serveUpdates(agent.updateFeed, agent.applicationAccounts(), request, response);
     },
   };
 }

@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Log } from '@holdfast/base';
 import { hostAndPort } from '@holdfast/base/network';
-import { liveAccount, type DatabaseAccounts } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb';
 import type { SeveralServers } from '@holdfast/mariadb/options';
-import { checkInstalled, type ServerSession } from '@holdfast/mariadb/server';
 import type { BackupRole } from '../backup/local-server.ts';
 import { memberRole } from '../backup/member-role.ts';
 import { abandonRestore, pendingRestore, swapInRestore } from '../backup/restored-data.ts';
@@ -28,7 +27,7 @@ import { ApplyBlockers } from '../replication/apply-blockers.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
 import { ReplicationMember } from '../replication/replication-member.ts';
 import type { ChildServer } from '../server/child-server.ts';
-import type { PollPause } from '../server/lull.ts';
+import type { PollPause } from '../server/idle-polling.ts';
 import { serverPaths, type ReplicationOptions } from '../server/server-config.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { volumeOf } from '../server/volume.ts';
@@ -47,8 +46,10 @@ import { differs } from '../verify/comparison-record.ts';
 import { requireCloneRoom } from '../verify/clone-room.ts';
 import { MemberComparison } from '../verify/member-comparison.ts';
 import { OwnRepair } from '../verify/own-repair.ts';
-import { MemberNews } from './member-news.ts';
+import { MemberRouting } from './member-routing.ts';
 import { replicaAccess } from './proxy-checks.ts';
+import { liveAccount, type DatabaseAccounts } from '../accounts/database-accounts.ts';
+import { checkInstalled } from '../programs/data-version.ts';
 
 const SESSION_TIMEOUT = 10_000;
 /** A comparison reads a table without a key in one statement, which may take this many ms. */
@@ -80,7 +81,7 @@ export class AgentMember {
   readonly logins: MemberAuth;
   readonly events: EventKeeper;
   readonly comparison: MemberComparison;
-  readonly news: MemberNews;
+  readonly routing: MemberRouting;
   readonly #deps: AgentMemberDependencies;
   readonly #admin = liveAccount(() => this.#accounts.admin);
   readonly #cloneTarget: CloneTarget;
@@ -173,12 +174,12 @@ export class AgentMember {
       stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
       send: (id, request, signal) => this.peers.compare(id, request, signal),
     });
-    this.news = this.#newNews();
+    this.routing = this.#newRouting();
     this.#lifecycle = this.#newLifecycle();
   }
 
-  #newNews(): MemberNews {
-    return new MemberNews({
+  #newRouting(): MemberRouting {
+    return new MemberRouting({
       ...this.#deps.membership,
       member: () => this.#lifecycle.member,
       keeper: () => this.#lifecycle.keeper,
@@ -223,7 +224,7 @@ export class AgentMember {
       others: this.peers.others,
       admin: this.#admin,
       server: this.#server,
-      clients: this.news.feed,
+      clients: this.routing.feed,
       stopServer: () => supervisor.stop(settings.graceMs, new AbortController().signal),
       fetchState: (member) => this.peers.fetchState(member),
       newKeeper: (generation) =>
@@ -259,9 +260,11 @@ export class AgentMember {
       watchExit: ({ id }, signal) => watchExit(this.peers.of(id), signal),
       agreement: (id) => this.comparison.agreement(id),
       hasUncomparedValues: (session) => this.comparison.own.hasUncomparedValues(session),
-      clients: this.news.feed,
+      clients: this.routing.feed,
       isStopping: () => signal.aborted,
-      withdrawn: async () => void (await Promise.all([this.proxies.withdrawn(), this.news.feed.withdrawn()])),
+      withdrawn: async () => {
+        await Promise.all([this.proxies.withdrawn(), this.routing.feed.withdrawn()]);
+      },
       clock,
       log,
     };
@@ -384,7 +387,7 @@ export class AgentMember {
     const stopped = new AbortController();
     void this.events.run(stopped.signal);
     void this.comparison.run(stopped.signal);
-    void this.news.run(stopped.signal);
+    void this.routing.run(stopped.signal);
     await this.#lifecycle.run().finally(() => stopped.abort());
     this.#repair.abandon('its agent stops');
   }

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { defined, durationIn, textIn, UserError, type Environment } from '@holdfast/base';
 import type { DatabaseSettings, SeveralServers } from '@holdfast/mariadb/options';
-import { parseSettings } from '@holdfast/mariadb/settings';
 import { memberSchema, type MemberSettings } from '../cluster/member-settings.ts';
+import { parseSettings } from '../settings/settings-file.ts';
 
 export interface AgentSettings {
   /** The application's database. */

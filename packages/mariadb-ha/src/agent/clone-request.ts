@@ -4,7 +4,7 @@ import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { OperationError } from '@holdfast/base';
 import { sendRequest } from '@holdfast/base/network';
-import { groupTls } from './group-tls.ts';
+import { groupTls } from '../accounts/group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 
 export interface CloneRequest {

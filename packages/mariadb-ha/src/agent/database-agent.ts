@@ -9,11 +9,9 @@ import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { defined, messageOf, OperationError, sleep, sleepOrThrow, type Log } from '@holdfast/base';
 import { ChildWatch } from '@holdfast/base/liveness';
-import type { Account, DatabaseAccounts } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import { provesWatch, watchFor, type DatabaseUse } from '@holdfast/mariadb/activity';
-import { checkInstalled, isRunning, selectSeries, volumeProblem } from '@holdfast/mariadb/server';
-import { readSettings, SETTINGS_FILE, settingsDigest, settingsFileBeside } from '@holdfast/mariadb/settings';
-import { singleServerFeed, type NewsFeed } from '@holdfast/sql-proxy/routing';
+import { singleServerFeed, type UpdateFeed } from '@holdfast/sql-proxy/agent';
 import type { Coordination } from '../cluster/lease-store.ts';
 import { LocalServer, SINGLE_SERVER, type BackupRole } from '../backup/local-server.ts';
 import { swapInRestore } from '../backup/restored-data.ts';
@@ -22,7 +20,7 @@ import { pathWithSstScript } from '../galera/sst-script.ts';
 import { serverMetrics } from '../metrics/server-metrics.ts';
 import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
-import { lullingPause, type PollPause } from '../server/lull.ts';
+import { idlePause, type PollPause } from '../server/idle-polling.ts';
 import type { DesiredServer } from '../server/prepare-server.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerState } from '../server/server-state.ts';
@@ -34,7 +32,7 @@ import {
   filesOf,
   parseAccounts,
   readAccountFiles,
-} from './account-files.ts';
+} from '../accounts/account-files.ts';
 import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { AgentState } from './agent-state.ts';
@@ -43,6 +41,16 @@ import { closeLostClients } from './lost-clients.ts';
 import { memberProxySocket, runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
 import { EVENT_HOLD_FILE, readEventHold } from '../events/event-hold.ts';
+import type { DatabaseAccounts } from '../accounts/database-accounts.ts';
+import { checkInstalled, selectSeries } from '../programs/data-version.ts';
+import { isRunning } from '../server/server-process.ts';
+import { volumeProblem } from '../programs/diagnosis.ts';
+import {
+  readSettings,
+  SETTINGS_FILE,
+  settingsDigest,
+  settingsFileBeside,
+} from '../settings/settings-file.ts';
 
 /** How long to wait for another agent's server to release the lock, in seconds. */
 const lockWaitSeconds = 60;
@@ -76,7 +84,7 @@ export class DatabaseAgent {
   #member: AgentMember | undefined;
   /** Only a single server has a guard. */
   #guard: DataGuard | undefined;
-  #singleNews: NewsFeed | undefined;
+  #singleFeed: UpdateFeed | undefined;
   #lacksRecord = false;
   #lastLogged = '';
 
@@ -91,7 +99,7 @@ export class DatabaseAgent {
         : [{ path: dirname(recordFile), only: [SETTINGS_FILE, EVENT_HOLD_FILE, '..data'] }];
     this.#deps = deps;
     this.children = new ChildWatch(deps.log);
-    this.#pause = lullingPause({
+    this.#pause = idlePause({
       folders: [{ path: accountsFolder }, { path: tables }, ...settings],
       isResting: () => this.#member?.isResting === true,
       clock: () => performance.now(),
@@ -161,12 +169,12 @@ export class DatabaseAgent {
     });
   }
 
-  /** The news for the SQL proxies, once the agent manages its server. */
-  get news(): NewsFeed | undefined {
-    return this.#member?.news.feed ?? this.#singleNews;
+  /** The routing updates for the SQL proxies, once the agent manages its server. */
+  get updateFeed(): UpdateFeed | undefined {
+    return this.#member?.routing.feed ?? this.#singleFeed;
   }
 
-  /** The accounts whose SQL proxies may follow the news. */
+  /** The accounts whose SQL proxies may follow the routing updates. */
   applicationAccounts(): Account[] {
     const { database, accountsFolder } = this.#deps.settings;
     const { migrator, services } = parseAccounts(database, readAccountFiles(accountsFolder));
@@ -211,7 +219,7 @@ export class DatabaseAgent {
       pause: this.#pause,
       onChange: () => {
         this.#logState();
-        this.#singleNews?.publish();
+        this.#singleFeed?.publish();
       },
       signal,
     });
@@ -328,11 +336,11 @@ export class DatabaseAgent {
     });
     this.#guard = guard;
     // Sessions find out by themselves when the server has exited, and a slow one is no reason to cut them.
-    const news = singleServerFeed(
+    const updateFeed = singleServerFeed(
       () => ({ port: settings.port, access: this.#observe().state === 'ready' ? 'open' : 'full' }),
       () => performance.now(),
     );
-    this.#singleNews = news;
+    this.#singleFeed = updateFeed;
     void this.#keepPolling(guard);
     while (!signal.aborted) {
       await swapInRestore(settings.dataFolder);
@@ -343,7 +351,7 @@ export class DatabaseAgent {
       this.#logState();
       await sleep(this.#observe().startsIn ?? 0, signal);
     }
-    await news.drainServer();
+    await updateFeed.drainServer();
   }
 
   async #keepPolling(guard: DataGuard): Promise<void> {
@@ -366,7 +374,8 @@ export class DatabaseAgent {
     let last = parseAccounts(database, readAccountFiles(accountsFolder));
     const accounts = (): DatabaseAccounts => {
       try {
-        return (last = parseAccounts(database, readAccountFiles(accountsFolder)));
+        last = parseAccounts(database, readAccountFiles(accountsFolder));
+        return last;
       } catch {
         // The supervisor reports files that it cannot use.
         return last;

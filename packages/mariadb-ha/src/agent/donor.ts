@@ -1,11 +1,11 @@
 /** Protects a member's server while mariadb-backup reads it, for a clone or a base backup. */
-import { BEAT } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberServer } from '../cluster/member.ts';
 import { unblockClone } from '../cluster/unblock-clone.ts';
 import { takeDonorLock } from '../galera/donor-lock.ts';
 import { guardDonor } from '../galera/hung-donor.ts';
+import { BEAT } from '../replication/heartbeat-table.ts';
 
 const SESSION_TIMEOUT = 10_000;
 

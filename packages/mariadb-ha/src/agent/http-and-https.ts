@@ -60,7 +60,8 @@ function dispatch(socket: Socket, { plain, shortcut, secure }: HttpAndHttpsServe
   const response = shortcut(begun.toString('latin1'), socket.remoteAddress ?? '');
   if (response !== undefined) {
     const close = (): void => void socket.destroy();
-    return void response.then((text) => socket.write(text, close), close);
+    response.then((text) => socket.write(text, close), close);
+    return;
   }
   socket.unshift(begun);
   if (begun[0] !== HANDSHAKE) plain.emit('connection', socket);

@@ -1,10 +1,11 @@
 /** Authentication between members. Each member has its own account, and all share one certificate. */
 import { OperationError } from '@holdfast/base';
-import { replicaUser, type Account, type DatabaseAccounts } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { MemberAddress, Upstream } from '../cluster/member.ts';
-import { memberCertificate } from './account-files.ts';
+import { memberCertificate } from '../accounts/account-files.ts';
 import type { CloneRequest } from './clone-request.ts';
 import type { Peers } from './peers.ts';
+import { replicaUser, type DatabaseAccounts } from '../accounts/database-accounts.ts';
 
 export interface MemberAuthDependencies {
   readonly self: string;

@@ -8,7 +8,7 @@ import { createSecureContext } from 'node:tls';
 import { abortable, OperationError } from '@holdfast/base';
 import { sendRequest } from '@holdfast/base/network';
 import type { MemberSettings } from '../cluster/member-settings.ts';
-import { groupTls } from './group-tls.ts';
+import { groupTls } from '../accounts/group-tls.ts';
 
 /**
  * The response header with the member's id. It is needed because all members share one certificate, and a pod may get

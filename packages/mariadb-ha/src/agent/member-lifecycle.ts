@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { messageOf, pollUntil, sleep, untilTick } from '@holdfast/base';
 import type { SeveralServers } from '@holdfast/mariadb/options';
-import type { NewsFeed } from '@holdfast/sql-proxy/routing';
+import type { UpdateFeed } from '@holdfast/sql-proxy/agent';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
@@ -47,7 +47,7 @@ export interface LifecycleDependencies extends Pick<
   readonly desired: SeveralServers;
   readonly isArchived: boolean;
   readonly server: Pick<MemberServer, 'connect' | 'kill'>;
-  readonly clients: Pick<NewsFeed, 'drainServer' | 'resume'>;
+  readonly clients: Pick<UpdateFeed, 'drainServer' | 'resume'>;
   readonly stopServer: () => Promise<void>;
   readonly newKeeper: (generation: Generation) => LeaseKeeper;
   readonly newMember: (topology: SeveralServers, keeper: LeaseKeeper) => ClusterMember;

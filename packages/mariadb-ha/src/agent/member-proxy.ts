@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { messageOf, sleep, untilTick, type Log } from '@holdfast/base';
 import { RuntimeSocket } from '@holdfast/base/haproxy';
 import { probeHaproxy, type ChildWatch } from '@holdfast/base/liveness';
-import { startTool } from '@holdfast/mariadb/server';
 import {
   addressCommands,
   addServerCommands,
@@ -15,6 +14,7 @@ import {
   type ProxySpec,
 } from '../cluster/proxy-config.ts';
 import { writeProxyFiles } from '../cluster/proxy-files.ts';
+import { startTool } from '../programs/tools.ts';
 
 /** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
 const POLL_INTERVAL = 100;

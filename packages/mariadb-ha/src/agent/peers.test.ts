@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ChildWatch } from '@holdfast/base/liveness';
-import { makeGroupCertificate } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { freePort } from '@holdfast/testing/free-port';
 import type { MemberState } from '../cluster/member.ts';
 import { agentApi, serveAgentApi } from './agent-api.ts';
@@ -41,7 +41,7 @@ async function agent(t: TestContext, { self, certificate, problem = PROBLEM }: A
     mayWatch: unused,
     confirmedEventHold: unused,
     watch: unused,
-    news: undefined,
+    updateFeed: undefined,
     children: new ChildWatch(() => undefined),
     applicationAccounts: unused,
   };

@@ -3,7 +3,7 @@
  * takes several times as long for one as the socket does. So a check that arrives in one piece is answered on the
  * socket, and the API's routes serve all others with the same function.
  */
-import type { Access } from '@holdfast/sql-proxy/routing';
+import type { Access } from '@holdfast/sql-proxy/agent';
 import type { CoWriterHealth, MemberState } from '../cluster/member.ts';
 import { MAX_READ_LAG } from '../cluster/proxy-config.ts';
 import type { ProxyRoutes } from './proxy-routes.ts';

@@ -4,7 +4,7 @@
  */
 import { writeFileSafely } from '@holdfast/base/files';
 import { identify, isAlive, type ProcessIdentity } from '@holdfast/base/processes';
-import { readSmallFile } from '@holdfast/mariadb';
+import { readSmallFile } from '../settings/small-file.ts';
 
 export async function recordServer(file: string, pid: number): Promise<void> {
   const identity = identify(pid);

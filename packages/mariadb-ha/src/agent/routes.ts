@@ -29,8 +29,10 @@ export async function jsonBody({ request }: Exchange, mostBytes: number): Promis
   const pieces: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const piece of request as AsyncIterable<Buffer>)
-      if ((bytes += piece.length) <= mostBytes) pieces.push(piece);
+    for await (const piece of request as AsyncIterable<Buffer>) {
+      bytes += piece.length;
+      if (bytes <= mostBytes) pieces.push(piece);
+    }
   } catch {
     return undefined;
   }
@@ -61,7 +63,10 @@ export function routeListener(
       return ['the log of this agent has the error', 500];
     });
     if (reply === undefined) return;
-    if (response.headersSent) return void response.end();
+    if (response.headersSent) {
+      response.end();
+      return;
+    }
     const [text, status, type = 'text/plain; charset=utf-8'] = reply;
     response.statusCode = status;
     response.setHeader('content-type', type).end(text);

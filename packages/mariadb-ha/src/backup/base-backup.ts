@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { OperationError } from '@holdfast/base';
-import type { Account } from '@holdfast/mariadb';
-import { DIES_WITH_PARENT, startTool, withLogin, type ToolEnvironment } from '@holdfast/mariadb/server';
+import type { Account } from '@holdfast/mariadb/accounts';
+import { DIES_WITH_PARENT, startTool, withLogin, type ToolEnvironment } from '../programs/tools.ts';
 
 export interface BaseSource {
   /** Its scratch folder must have room for the tables that are not InnoDB, and for the redo log of the backup's duration. */

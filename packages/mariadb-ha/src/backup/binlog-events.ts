@@ -7,7 +7,7 @@ import { constants, crc32, inflateSync } from 'node:zlib';
 import { OperationError } from '@holdfast/base';
 import { entryTable, erasureIn, type Erasure } from '@holdfast/mariadb/tables';
 
-export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
+export const BINLOG_MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 export const HEADER_BYTES = 19;
 const CHECKSUM_BYTES = 4;
 const MAX_EVENT_BYTES = 2 ** 31 - 1;
@@ -150,7 +150,8 @@ class OpenTransaction implements Transaction {
       return true;
     if (type === TABLE_MAP) this.tables.add(tableIn(bodyOf(event)));
     this.#deferred.push(event);
-    if ((this.#deferredBytes += event.length) > MAX_DEFERRED_BYTES) this.#readDeferred();
+    this.#deferredBytes += event.length;
+    if (this.#deferredBytes > MAX_DEFERRED_BYTES) this.#readDeferred();
     if (type !== QUERY) return type === XID || type === XA_PREPARE;
     this.hasQuery = true;
     if (this.#isStandalone) this.schemaChange = queryIn(event).toString();
@@ -164,7 +165,8 @@ class OpenTransaction implements Transaction {
   }
 
   #readDeferred(): Hash {
-    const hash = (this.#hash ??= createHash('sha256'));
+    this.#hash ??= createHash('sha256');
+    const hash = this.#hash;
     for (const event of this.#deferred.splice(0)) {
       const type = typeOf(event);
       const text = type === QUERY ? queryIn(event) : type === ANNOTATE_ROWS ? bodyOf(event) : undefined;
@@ -271,7 +273,7 @@ export interface LogHeader {
 
 /** @returns undefined if the file's first two events are incomplete */
 export function logHeader(start: Buffer): LogHeader | undefined {
-  const [first, list] = new EventSplitter().eventsIn(start.subarray(MAGIC.length));
+  const [first, list] = new EventSplitter().eventsIn(start.subarray(BINLOG_MAGIC.length));
   if (first === undefined || list?.readUInt8(4) !== GTID_LIST) return undefined;
   const format = Buffer.from(first);
   format.writeUInt8(format.readUInt8(17) & ~IN_USE, 17);
@@ -316,4 +318,21 @@ export function isHousekeeping(transaction: Transaction): boolean {
   const renewsLease =
     !transaction.hasQuery && others.length === 0 && table.endsWith('.holdfast_ledger_sequencer');
   return renewsLease || isHeartbeat(transaction);
+}
+
+export interface LogEvent {
+  readonly event: Buffer;
+  /** Undefined for the format event that each log begins with. */
+  readonly transaction?: Transaction;
+  readonly isLast?: boolean;
+}
+
+/** Splits a stream of a binary log into events, and says to which transaction each belongs. */
+export class EventReader {
+  readonly #splitter = new EventSplitter();
+  readonly #tracker = new TransactionTracker();
+
+  push(chunk: Buffer): LogEvent[] {
+    return this.#splitter.push(chunk).map((event) => ({ event, ...this.#tracker.add(event) }));
+  }
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { journalTable } from '@holdfast/mariadb/tables';
 import { sequenceOf } from '../replication/gtid.ts';
-import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
+import { changesTable, erasuresOf, isHousekeeping, BINLOG_MAGIC, type Transaction } from './binlog-events.ts';
 import {
   acceptTornEnd,
   continuousLogs,
@@ -85,7 +85,7 @@ export async function locate(
 ): Promise<LogOffset | undefined> {
   for (const file of (await continuousLogs(data)).toReversed()) {
     const before = (await readLogHeader(join(data, file)))?.before;
-    if (file === print) return before === gtid ? { file, offset: MAGIC.length } : undefined;
+    if (file === print) return before === gtid ? { file, offset: BINLOG_MAGIC.length } : undefined;
     if (before !== undefined && sequenceOf(before) < sequenceOf(gtid))
       return locateIn(data, file, { gtid, print }, { onChunk });
   }
@@ -113,7 +113,7 @@ function wholeFile(
   { onChunk }: Watched,
   end = Infinity,
 ): AsyncGenerator<StoredTransaction, void> {
-  return untilTornEnd(data, file, { start: MAGIC.length, end, maxBytes: 0, onChunk }, 0);
+  return untilTornEnd(data, file, { start: BINLOG_MAGIC.length, end, maxBytes: 0, onChunk }, 0);
 }
 
 /**
@@ -219,7 +219,7 @@ class Batches {
   }
 
   enter(file: string, format: Buffer): void {
-    if (file !== this.cursor.file) this.cursor = { file, offset: MAGIC.length };
+    if (file !== this.cursor.file) this.cursor = { file, offset: BINLOG_MAGIC.length };
     this.#format = format;
   }
 

@@ -3,14 +3,13 @@
  * Definitions and other tables have no snapshot, so the reader excuses those that the log shows changing before the digest's end.
  */
 import { messageOf, sleepOrThrow } from '@holdfast/base';
-import { errorNumber, isAccepted } from '@holdfast/mariadb';
+import { errorNumber, isAccepted, type ServerSession } from '@holdfast/mariadb';
 import {
   checksumOf,
   COMPARING_SESSION,
   describeTable,
   listTables,
   objectDefinitions,
-  qualifiedName,
   rangesOf,
   tableDefinition,
   type Checksum,
@@ -18,7 +17,7 @@ import {
   type ListedTable,
   type Queryable,
 } from '@holdfast/mariadb/compare';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { qualifiedName } from '@holdfast/mariadb/sql';
 import { sequenceOf } from '../replication/gtid.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 

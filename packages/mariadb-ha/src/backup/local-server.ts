@@ -4,9 +4,10 @@ import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { errorCode, OperationError } from '@holdfast/base';
-import { BEAT, hexText, type Account } from '@holdfast/mariadb';
+import { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import { ServerSession, startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
+import { hexText } from '@holdfast/mariadb/sql';
 import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type {
@@ -47,6 +48,8 @@ import {
   stagedData,
 } from './restored-data.ts';
 import { LocalSite } from '../site/local-site.ts';
+import { BEAT } from '../replication/heartbeat-table.ts';
+import { startTool, type ToolEnvironment } from '../programs/tools.ts';
 
 /** What a server's place in the topology means for backups. */
 export interface BackupRole {
@@ -315,7 +318,10 @@ export class LocalServer implements BackupServer {
 
   discard({ restore }: { readonly restore: number }, _?: AbortSignal, progress?: OnProgress): Promise<void> {
     let files = 0;
-    return removeTree(replacedData(this.#deps.folder, Math.trunc(restore)), () => progress?.((files += 1)));
+    return removeTree(replacedData(this.#deps.folder, Math.trunc(restore)), () => {
+      files += 1;
+      progress?.(files);
+    });
   }
 
   async describe(): Promise<ServerDescription> {
@@ -367,6 +373,7 @@ function onChunkOf(
   let read = 0;
   return (bytes) => {
     signal?.throwIfAborted();
-    progress?.((read += bytes));
+    read += bytes;
+    progress?.(read);
   };
 }

@@ -1,8 +1,8 @@
 /** Finds the tables that a restore cannot bring back as they are. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hexText } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import { hexText } from '@holdfast/mariadb/sql';
 
 export interface OmittedTable {
   readonly table: string;

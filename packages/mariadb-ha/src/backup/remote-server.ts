@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
 import { OperationError, withSilenceLimit } from '@holdfast/base';
 import { client, only, overHttp, type Remote, type Transport } from '@holdfast/base/calls';
-import { groupTls } from '../agent/group-tls.ts';
+import { groupTls } from '../accounts/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import type { BackupServer, OnProgress, SiteServer } from './backup-server.ts';

@@ -49,7 +49,7 @@ export function replaySettings(recorded: DatabaseSettings): DatabaseSettings {
 }
 
 /** Settings that are not known count as unchanged. */
-export function haveChanged(
+export function haveSettingsChanged(
   before: DatabaseSettings | undefined,
   after: DatabaseSettings | undefined,
 ): boolean {

@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readIfThere, syncFolder, writeFileSafely } from '@holdfast/base/files';
-import { forgetSeries, selectSeries } from '@holdfast/mariadb/server';
 import { STAMP_FILE } from '../server/data-stamp.ts';
+import { forgetSeries, selectSeries } from '../programs/data-version.ts';
 
 const NUMBER_FILE = 'holdfast-restore';
 const REPLACED = 'data.before-restore-';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { OperationError, sleep, withSilenceLimit } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import { bootId, diskBytes } from '@holdfast/base/processes';
-import { GROUP_CERTIFICATE, type Account } from '@holdfast/mariadb';
-import { CANNOT_ROLL_BACK, diagnose, isRunning, ServerSession, ToolFailure } from '@holdfast/mariadb/server';
+import { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { ChildServer } from '../server/child-server.ts';
 import { readStampFile, recordMismatch, storedData, writeStamp } from '../server/data-stamp.ts';
 import { blamesData, brokenTable } from '../recovery/corruption.ts';
@@ -20,6 +20,10 @@ import type { MemberAddress, MemberServer } from './member.ts';
 import { relaxedFiles, type RelaxedFiles } from '../recovery/relaxed-files.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { sequenceOf } from '../replication/gtid.ts';
+import { GROUP_CERTIFICATE } from '../accounts/database-accounts.ts';
+import { CANNOT_ROLL_BACK, diagnose } from '../programs/diagnosis.ts';
+import { isRunning } from '../server/server-process.ts';
+import { ToolFailure } from '../programs/tools.ts';
 
 /** How long a starting server may neither respond nor use its disk, in ms. Crash recovery may take any time. */
 const START_SILENCE = 600_000;
@@ -124,7 +128,8 @@ export class AgentServer implements MemberServer {
   /** The stamp takes precedence over the history file, which is outside the data directory and may outlive it. */
   async #read(): Promise<DataReport> {
     const { target, recordFile } = this.#deps;
-    await (this.#settled ??= settleSwap(target.folder).catch(() => undefined));
+    this.#settled ??= settleSwap(target.folder).catch(() => undefined);
+    await this.#settled;
     const stored = await storedData(target.folder);
     const { hasData, stamp } = stored;
     const noted = await readIfThere(this.#history);

@@ -9,21 +9,13 @@ import { pipeline } from 'node:stream/promises';
 import { OperationError } from '@holdfast/base';
 import { syncFolder, syncTree, withoutGarbage } from '@holdfast/base/files';
 import { requireProgram } from '@holdfast/base/processes';
-import type { Account } from '@holdfast/mariadb';
-import {
-  dataVersion,
-  forgetSeries,
-  pathForVersion,
-  programVersion,
-  refuseDowngrade,
-  selectSeries,
-  startTool,
-  withLogin,
-  type ToolEnvironment,
-} from '@holdfast/mariadb/server';
+import type { Account } from '@holdfast/mariadb/accounts';
+import { pathForVersion, programVersion } from '@holdfast/mariadb/installation';
 import { unfinishedFolder } from '../server/data-folder.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { MemberAddress } from './member.ts';
+import { dataVersion, forgetSeries, refuseDowngrade, selectSeries } from '../programs/data-version.ts';
+import { startTool, withLogin, type ToolEnvironment } from '../programs/tools.ts';
 
 export interface CloneTarget extends ToolEnvironment {
   /** The server's own folder. */

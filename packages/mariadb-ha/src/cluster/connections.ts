@@ -1,5 +1,5 @@
 /** Finds and kills the client connections of a member's server. */
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb';
 
 /**
  * Returns all connections of these accounts, because one that has just logged in may start replicating at any moment.

@@ -2,7 +2,7 @@
  * Keeps a server from taking over while it may have other values than the failed primary, because users may have read the
  * primary's. The database then waits until that server is back, or until the operator chooses another.
  */
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { differs } from '../verify/comparison-record.ts';
 import type { DatabaseLease } from './lease.ts';
 import type { MemberDependencies } from './member-dependencies.ts';

@@ -19,7 +19,7 @@ const DRAFT = 'new-';
 
 export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
-  /** Resolves when the folder has changed since the last call of `news` returned. */
+  /** Resolves when the folder has changed since the last call of `untilChanged` returned. */
   #change: Promise<void> | undefined;
   /** The version that was last read. */
   #version = 0;
@@ -61,7 +61,7 @@ export class FileLeaseStore implements LeaseStore {
    * The next watch begins before this returns, so no change is missed while the caller reads. Each watch is a new one,
    * because the folder may have been replaced.
    */
-  async news(signal: AbortSignal): Promise<void> {
+  async untilChanged(signal: AbortSignal): Promise<void> {
     const change = this.#change;
     this.#change = undefined;
     await change;
@@ -79,8 +79,9 @@ export class FileLeaseStore implements LeaseStore {
         signal.removeEventListener('abort', end);
         resolve();
       };
-      const isNews = (name: string): boolean => !name.startsWith(DRAFT) && !(Number(name) < this.#version);
-      watcher.on('error', end).on('change', (_, name) => isNews(String(name)) && end());
+      const isNewVersion = (name: string): boolean =>
+        !name.startsWith(DRAFT) && !(Number(name) < this.#version);
+      watcher.on('error', end).on('change', (_, name) => isNewVersion(String(name)) && end());
       signal.addEventListener('abort', end, { once: true });
     });
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ServerRow } from '@holdfast/mariadb/server';
+import type { ServerRow } from '@holdfast/mariadb';
 import { FinishingReads, READ_TIMING } from './finishing-reads.ts';
 
 interface FakeConnection {

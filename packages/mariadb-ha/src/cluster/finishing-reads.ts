@@ -5,8 +5,7 @@
  * every later statement that writes. That leaves a schema change that had passed this check but had yet to get its locks, so the
  * server's locks decide what counts as a read. A connection is closed whenever the server cannot tell.
  */
-import { refusalNumber } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { refusalNumber, type ServerSession } from '@holdfast/mariadb';
 import { killConnections } from './connections.ts';
 import type { RunningServer } from './member.ts';
 
@@ -105,7 +104,8 @@ export class FinishingReads {
 
   async #closeDue(session: Session): Promise<void> {
     if (!this.isWaiting) return;
-    const now = (this.#polledAt = this.#clock());
+    const now = this.#clock();
+    this.#polledAt = now;
     const clients = await clientsOf(session);
     const due: number[] = [];
     for (const [id, read] of this.#reads) {

@@ -213,7 +213,7 @@ export class LeaseKeeper {
         const found = await store.read(this.#limit(signal));
         // A change by this member during the read makes the result look older than it is.
         if (known === this.#lease) await this.#compare(found);
-        await store.news(signal);
+        await store.untilChanged(signal);
       } catch {
         // The store is unreachable, so the last known lease stays and ages.
         await sleep(RETRY_DELAY);

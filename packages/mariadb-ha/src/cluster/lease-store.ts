@@ -13,7 +13,7 @@ export interface LeaseStore {
     signal: AbortSignal,
   ): Promise<{ readonly isDone: boolean; readonly lease: DatabaseLease }>;
   /** Resolves when the lease may have changed, and at the latest after a short time. */
-  news(signal: AbortSignal): Promise<void>;
+  untilChanged(signal: AbortSignal): Promise<void>;
 }
 
 /** What the members of a database share: the lease store, and a way to discover each other. */

@@ -92,9 +92,9 @@ const leaseSchema = z.object({
    */
   writers: z.enum(['one', 'all', 'closing']).default('one'),
   /**
-   * On Galera, the members whose volumes may have the only copy of an acknowledged write. Each has a position that it had on its
-   * disk, by which an older volume is told from one that lagged. A member is listed before its first write, and a single writer
-   * stays until its successor has all of its writes on disk.
+   * On Galera, the members whose volumes may have the only copy of an acknowledged write, each with a position that it is known to
+   * have flushed. A volume that is behind that position was replaced by an older one, and is not merely lagging. A member is listed
+   * before its first write, and a single writer stays listed until its successor has all of its writes on disk.
    */
   flushed: z.record(z.string(), z.string()).default({}),
   /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
@@ -155,24 +155,27 @@ export function failoverOf({ primary, state, wanted }: DatabaseLease, now: numbe
 /** How long a failover is reported, in ms. It outlasts the replacement of a controller that was lost with the primary. */
 const FAILOVER_REPORTED_FOR = 180_000;
 
-/** Returns true if writes wait for no replica. It is otherwise undefined, so that a status leaves it out. */
-export function commitsAlone(lease: DatabaseLease | undefined): true | undefined {
-  return lease?.alone === true ? true : undefined;
+/** The fields of an application's status that come from the lease. One that does not apply is left out. */
+interface FailoverStatus {
+  /** Writes wait for no replica. */
+  readonly commitsAlone?: true;
+  /** The primary that has failed a short time ago. */
+  readonly failedOverFrom?: string;
+  /** When it failed, which distinguishes this failover from the previous one. */
+  readonly failedOverAt?: number;
 }
 
-/** Returns the primary that has failed, if that was a short time ago. */
-export function failedOverFrom(lease: DatabaseLease | undefined, now: number): string | undefined {
+export function failoverStatus(lease: DatabaseLease | undefined, now: number): FailoverStatus {
   const { from, at = -Infinity } = lease?.failover ?? {};
-  return Math.abs(now - at) < FAILOVER_REPORTED_FOR ? from : undefined;
-}
-
-/** Returns the time of the failover that `failedOverFrom` reports, which tells it from the one before. */
-export function failedOverAt(lease: DatabaseLease | undefined, now: number): number | undefined {
-  return failedOverFrom(lease, now) === undefined ? undefined : lease?.failover?.at;
+  const isRecent = from !== undefined && Math.abs(now - at) < FAILOVER_REPORTED_FOR;
+  return {
+    ...(isRecent && { failedOverFrom: from, failedOverAt: at }),
+    ...(lease?.alone === true && { commitsAlone: true }),
+  };
 }
 
 /**
- * Returns whether the members wait for the operator to choose whose data counts. They take `wanted` for that choice, even if it
+ * Returns whether the members wait for the operator to choose whose data counts. They read `wanted` as that choice, even if it
  * names an empty server, so Holdfast must not request a switchover by itself then.
  */
 export function awaitsChoice({ primary, blocked }: DatabaseLease): boolean {

@@ -1,7 +1,7 @@
 /** The dependencies that replication and Galera members have in common. */
 import type { Log } from '@holdfast/base';
-import type { Account } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { MemberAddress, MemberState } from './member.ts';
 import type { PaceDependencies } from './reconcile-pace.ts';
 import type { GateDependencies } from './switchover-gate.ts';

@@ -2,9 +2,9 @@
  * The types that replication and Galera members share: addresses, reported state, and the interfaces of a member and
  * its server.
  */
-import type { Account } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { SeveralServers } from '@holdfast/mariadb/options';
-import type { ServerSession } from '@holdfast/mariadb/server';
 import type { DataReport } from '../recovery/data-report.ts';
 import type { RelaxedFiles } from '../recovery/relaxed-files.ts';
 

@@ -180,6 +180,11 @@ export function addServerCommands(
   });
 }
 
+/** Returns the commands that add a server whose address is known to a running proxy, and put it to use. */
+export function addMemberCommands(member: ProxySpec['members'][number], spec: Backends): string[] {
+  return [...addServerCommands(member, spec), ...addressCommands(member, spec)];
+}
+
 /** Returns the commands that stop checking and using a server, until it gets its `addressCommands` again. */
 export function disableCommands(id: string, spec: Backends): string[] {
   return backendsOf(spec).map((backend) => `set server ${backend}/${id} state maint`);

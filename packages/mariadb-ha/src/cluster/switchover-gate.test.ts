@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from './lease.ts';
 import { LONG_WRITE_PATIENCE, SwitchoverGate, type GateDependencies } from './switchover-gate.ts';
 

@@ -4,9 +4,8 @@
  * is known to have the primary's values, until the command of `migrations.run` has ended, and until the SQL proxies have let open
  * transactions finish.
  */
-import { errorNumber } from '@holdfast/mariadb';
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
-import type { ClientDrain } from '@holdfast/sql-proxy/routing';
+import { errorNumber, type ServerRow, type ServerSession } from '@holdfast/mariadb';
+import type { ClientDrain } from '@holdfast/sql-proxy/agent';
 import type { DatabaseLease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 

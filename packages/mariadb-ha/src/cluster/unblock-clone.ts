@@ -6,7 +6,7 @@
  * that they committed although no replica has their writes. So the followers are killed before the leader.
  */
 import { sleep } from '@holdfast/base';
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb';
 import { killConnections } from './connections.ts';
 
 const POLL_INTERVAL = 100;

@@ -3,7 +3,7 @@
  * platforms, so it outlasts restarts and failovers without the controller.
  */
 import { dirname, join } from 'node:path';
-import { readSmallFile } from '@holdfast/mariadb';
+import { readSmallFile } from '../settings/small-file.ts';
 
 export const EVENT_HOLD_FILE = 'database-events-held';
 

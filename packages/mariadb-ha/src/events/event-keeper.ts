@@ -1,8 +1,7 @@
 /** Runs a member's event scheduler while it is the primary, and keeps its events' status in step with the others' (see event-plan.ts). */
 import { messageOf, sleep, untilTick } from '@holdfast/base';
-import { isFatal } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
-import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
+import { isFatal, type ServerSession } from '@holdfast/mariadb';
+import type { TaskDependencies } from '../cluster/task-dependencies.ts';
 import { statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
 import { keepLocal, readEvents, reloadEvent, resetOriginators, writeStatus } from './event-sql.ts';
 import { isFenced } from '../site/fence.ts';
@@ -19,7 +18,7 @@ const TIMING = {
   unknown: 5_000,
 } as const;
 
-export interface EventKeeperDependencies extends MaintenanceDependencies {
+export interface EventKeeperDependencies extends TaskDependencies {
   readonly database: string;
   readonly isRunning: () => boolean;
   /** No events run while a site's fence is closed. */
@@ -115,7 +114,8 @@ export class EventKeeper {
   async #connect(): Promise<ServerSession | undefined> {
     const { connect, topology } = this.#deps;
     if (this.#session !== undefined) return this.#session;
-    const session = (this.#session = await connect().catch(() => undefined));
+    const session = await connect().catch(() => undefined);
+    this.#session = session;
     if (session === undefined) return undefined;
     await keepLocal(session, topology() === 'galera');
     this.isScheduling = (await session.text('@@event_scheduler')) === 'ON';

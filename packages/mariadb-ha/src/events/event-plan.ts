@@ -3,7 +3,7 @@
  * SLAVESIDE_DISABLED, whether it was enabled or disabled where it was created. So each member copies the true status from the others,
  * and a failover neither stops an enabled event nor starts a disabled one. Pure.
  */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { MemberState } from '../cluster/member.ts';
 
 export type EventStatus = 'ENABLED' | 'DISABLED' | 'SLAVESIDE_DISABLED';

@@ -1,6 +1,6 @@
 /** The statements with which a member reads and changes its own copy of the events. None of them is replicated. */
-import { hexText, quotedName } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import { hexText, quotedName } from '@holdfast/mariadb/sql';
 import { WSREP_OFF } from '../server/prepare-server.ts';
 import type { EventStatus, StoredEvent } from './event-plan.ts';
 
@@ -80,4 +80,18 @@ function inDatabase(database: string): string {
 
 function isEvent(database: string, name: string): string {
   return `${inDatabase(database)} AND BINARY name = BINARY ${hexText(name)}`;
+}
+
+/** Gives restored events their status back, because a replayed event arrives disabled. `statuses` is by lower-case name. */
+export async function restoreEventStatuses(
+  session: ServerSession,
+  database: string,
+  statuses: ReadonlyMap<string, EventStatus>,
+): Promise<void> {
+  for (const event of await readEvents(session, database)) {
+    const status = event.isOver ? 'DISABLED' : statuses.get(event.name.toLowerCase());
+    if (event.status === 'SLAVESIDE_DISABLED' && status !== undefined)
+      await writeStatus(session, database, { ...event, status });
+  }
+  await resetOriginators(session, database);
 }

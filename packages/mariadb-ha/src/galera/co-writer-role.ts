@@ -4,8 +4,8 @@
  * so that a failover, which can block the member's other roles for seconds, cuts no connection to this server.
  */
 import { messageOf, sleep } from '@holdfast/base';
-import { isFatal, SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { isFatal, type ServerSession } from '@holdfast/mariadb';
+import { SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb/accounts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { CoWriterHealth } from '../cluster/member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
@@ -80,7 +80,8 @@ export class CoWriterRole {
   async #reconcile(): Promise<void> {
     const { server, admin, keeper, clock, self } = this.#deps;
     this.#sentAt = clock();
-    const session = (this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.response)));
+    this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.response));
+    const session = this.#session;
     const status = await readWsrepStatus(session);
     this.#status = status;
     this.#sentAt = undefined;

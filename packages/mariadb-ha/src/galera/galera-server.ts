@@ -2,7 +2,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '@holdfast/base/files';
-import { diagnose, DIES_WITH_PARENT, offlineServer, startTool, ToolFailure } from '@holdfast/mariadb/server';
 import type { AgentServer } from '../cluster/agent-server.ts';
 import { receiveClone, type CloneChoice, type CloneTarget } from '../cluster/clone.ts';
 import type { MemberAddress } from '../cluster/member.ts';
@@ -12,6 +11,9 @@ import { serverPaths } from '../server/server-config.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
 import { writeSstScript } from './sst-script.ts';
+import { diagnose } from '../programs/diagnosis.ts';
+import { DIES_WITH_PARENT, startTool, ToolFailure } from '../programs/tools.ts';
+import { offlineServer } from '../programs/offline-server.ts';
 
 export interface GaleraServerDependencies {
   readonly server: AgentServer;

@@ -6,7 +6,7 @@
  * - Another server joins or leaves. Killing the donor is the only remedy, and loses no acknowledged write.
  */
 import { sleep } from '@holdfast/base';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { killConnections, processList } from '../cluster/connections.ts';
 import type { MemberServer } from '../cluster/member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
@@ -30,7 +30,7 @@ export async function guardDonor(
 ): Promise<void> {
   const session = await server.connect(admin, RESPONSE_TIMEOUT).catch(() => undefined);
   if (session === undefined) return;
-  // A backup that has been killed stays in the pause, so that is followed to its end.
+  // The server stays paused even if the backup is killed. So once a pause has begun, it is watched until it ends, despite the signal.
   for (let isPausing = false; isPausing || !signal.aborted;) {
     await sleep(POLL_INTERVAL);
     const [pause] = await session.rows(PAUSING).catch(() => []);

@@ -15,7 +15,7 @@ import type { GaleraDependencies } from './dependencies.ts';
 import { flushedPositions } from './last-writers.ts';
 import { nextStart, reportsOf, type NextStart, type GaleraPeer } from './next-start.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
-import { Turn } from './turn.ts';
+import { JoinQueue } from './join-queue.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -52,7 +52,7 @@ export class JoinerRole {
   /** The number of clones since the server was last in the cluster. */
   #clones = 0;
   #clonedAt = 0;
-  #turn = new Turn();
+  #turn = new JoinQueue();
   #isCloning = false;
   #failedDonor: string | undefined;
   #backoff = NO_BACKOFF;
@@ -90,7 +90,7 @@ export class JoinerRole {
     this.#position = undefined;
     this.#nextReadAt = 0;
     this.#isolation = undefined;
-    this.#turn = new Turn();
+    this.#turn = new JoinQueue();
   }
 
   /** Takes the next step while this member has no running server. */
@@ -101,7 +101,7 @@ export class JoinerRole {
     if (this.#position === undefined || clock() < this.#backoff.until) return undefined;
     const next = await this.#next(lease, this.#position);
     if (next.kind !== 'ask') this.#notice.clear();
-    if (next.kind !== 'wait' && next.kind !== 'queue') this.#turn = new Turn();
+    if (next.kind !== 'wait' && next.kind !== 'queue') this.#turn = new JoinQueue();
     switch (next.kind) {
       case 'wait':
         break;
@@ -140,7 +140,8 @@ export class JoinerRole {
    */
   async restoreQuorum(lease: DatabaseLease, running: RunningServer, status: WsrepStatus): Promise<void> {
     const { clock, log, server, keeper } = this.#deps;
-    const isolation = (this.#isolation ??= { since: clock() });
+    this.#isolation ??= { since: clock() };
+    const isolation = this.#isolation;
     if (await this.#mayReconnect(status, clock() - isolation.since)) return;
     // A server that has left cannot bootstrap, and one without a position says nothing about its volume. Both stop, and the
     // position is read from there.

@@ -35,7 +35,7 @@ export interface GaleraPeer extends Pick<GaleraState, 'isPart' | 'runs' | 'keptF
 export interface QueuedPeer extends GaleraPeer {
   /** It has not reported yet, and may be cloning. */
   readonly isUnknown?: boolean;
-  /** It has had its turn without joining. */
+  /** It was first in the queue for too long without joining, so the others no longer wait for it. */
   readonly isOverdue?: boolean;
 }
 
@@ -48,7 +48,7 @@ export type NextStart =
   /** The member bootstraps a new cluster from its data, whatever the others have. */
   | { readonly kind: 'new-cluster' }
   | { readonly kind: 'wait'; readonly for?: string }
-  /** The member waits while another one has its turn, which lasts a limited time. */
+  /** The member waits, for a limited time, while another one clones or joins. */
   | { readonly kind: 'queue'; readonly behind: string }
   | Undecided;
 
@@ -140,7 +140,7 @@ function firstInQueue(
   );
 }
 
-/** Chooses a donor, preferably not the writer, and one that has its values. */
+/** Chooses a donor, preferably one that is not the writer, and whose data is not known to differ from the writer's. */
 function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
   const { self, lease } = view;
   const intact = parts.filter(({ data }) => data?.damage === undefined);

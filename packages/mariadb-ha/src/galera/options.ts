@@ -1,11 +1,14 @@
 /** Generates the Galera section of a server's option file. Pure. */
 import { hostAndPort } from '@holdfast/base/network';
-import { ALL_STATEMENTS, GROUP_CERTIFICATE } from '@holdfast/mariadb';
-import { quotedOption } from '@holdfast/mariadb/server';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
 import { positionText, type GaleraPosition } from './position.ts';
 import { SST_METHOD } from './sst-script.ts';
+import { GROUP_CERTIFICATE } from '../accounts/database-accounts.ts';
+import { quotedOption } from '../programs/option-file.ts';
+
+/** The value of `wsrep_sync_wait` that covers every kind of statement. */
+const ALL_STATEMENTS = 15;
 
 export interface GaleraAddress {
   readonly id: string;

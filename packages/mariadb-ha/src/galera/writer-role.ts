@@ -6,8 +6,9 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf, sleep } from '@holdfast/base';
-import { isFatal, migratorUser } from '@holdfast/mariadb';
-import { killConnections, connectionsExcept, connectionsOf } from '../cluster/connections.ts';
+import { isFatal } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
+import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
 import { FinishingReads } from '../cluster/finishing-reads.ts';

@@ -1,5 +1,5 @@
 /** Reads and interprets a server's wsrep status variables. */
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { FLUSH_REDO_LOG } from '../server/flushing.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 

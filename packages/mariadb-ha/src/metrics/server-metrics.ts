@@ -1,7 +1,7 @@
 /** All metrics of one server: those of mysqld_exporter, and what only Holdfast knows. */
 import { defineMetrics, exposition } from '@holdfast/base/metrics';
-import type { Account } from '@holdfast/mariadb';
-import { ServerSession } from '@holdfast/mariadb/server';
+import { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import { volumeOf } from '../server/volume.ts';
 import { mysqldSamples, type ServerSnapshot } from './mysqld-metrics.ts';
 

@@ -17,7 +17,7 @@ async function raisedAfter(change: LeaseChange): Promise<DatabaseLease> {
     generation: { topology: 'replication', restore: 0 },
     store: {
       read: async () => stored,
-      news: async () => stop.abort(),
+      untilChanged: async () => stop.abort(),
       change: async (_, fields) => {
         stored = { ...stored, ...fields, version: stored.version + 1 };
         return { isDone: true, lease: stored };

@@ -1,6 +1,6 @@
 /** Detects corrupt data, so that the member is re-cloned and never promoted. */
-import { errorNumber, quotedName } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { errorNumber, type ServerSession } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { WSREP_OFF } from '../server/prepare-server.ts';
 
 /** These phrases from `diagnose` blame the environment and not the data. */

@@ -4,8 +4,9 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { offlineServer, startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { relaxedFiles } from './relaxed-files.ts';
+import { offlineServer } from '../programs/offline-server.ts';
+import { startTool, type ToolEnvironment } from '../programs/tools.ts';
 
 const RESULT = 'holdfast-gap';
 

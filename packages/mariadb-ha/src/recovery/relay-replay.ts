@@ -6,13 +6,14 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError, withSilenceLimit } from '@holdfast/base';
-import type { Account } from '@holdfast/mariadb';
-import { startTool, withLogin, type ServerSession, type ToolEnvironment } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { appliedPosition } from '../replication/replication-sql.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { relayStart } from './relay-start.ts';
 import { TORN_END, unlessTorn } from './torn-log.ts';
+import { startTool, withLogin, type ToolEnvironment } from '../programs/tools.ts';
 
 /** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;

@@ -12,7 +12,7 @@ export interface RelayStart {
 }
 
 /** A log begins with 4 magic bytes. Each event has a header of 19 bytes, with its type at offset 4 and its length at offset 9. */
-const MAGIC = 4;
+const BINLOG_MAGIC = 4;
 const HEADER = 19;
 const TYPE_AT = 4;
 const LENGTH_AT = 9;
@@ -53,7 +53,7 @@ export async function relayStart(
 async function beforeFirstGtid(
   file: string,
 ): Promise<{ continues: boolean; offset: number; sequence: number }> {
-  for (let at = MAGIC, offset = 0, continues = false; ; offset += 1) {
+  for (let at = BINLOG_MAGIC, offset = 0, continues = false; ; offset += 1) {
     const event = await readRange(file, at, HEADER + SEQUENCE_BYTES);
     if (event.length < HEADER + SEQUENCE_BYTES) return { continues, offset, sequence: Infinity };
     const type = event.readUInt8(TYPE_AT);

@@ -3,7 +3,7 @@
  * replica may have to take over or become the standby, and it has to apply its backlog first.
  */
 import { messageOf, sleep, type Log } from '@holdfast/base';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { killConnections } from '../cluster/connections.ts';
 import { lockHolders, type LockHolder } from './lock-holders.ts';
 

@@ -3,11 +3,11 @@
  * ones keep replicating as if nothing were wrong. So each election starts a branch, whose first transaction is a
  * heartbeat row with a recognizable id.
  */
-import { HEARTBEAT_TABLE } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { sequenceOf } from './gtid.ts';
 import type { HistoryBranch } from '../cluster/lease.ts';
 import { appliedPosition } from './replication-sql.ts';
+import { HEARTBEAT_TABLE } from './heartbeat-table.ts';
 
 export const FORKED = 'it has transactions that the elected primary never had';
 

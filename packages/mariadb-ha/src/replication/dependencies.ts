@@ -1,5 +1,5 @@
 /** The dependencies of a replication member, shared by its roles. */
-import type { Account } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberAddress, MemberServer, Upstream } from '../cluster/member.ts';
 import type { ApplyBlockers } from './apply-blockers.ts';

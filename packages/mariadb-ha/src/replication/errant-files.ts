@@ -9,10 +9,10 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError, type Log } from '@holdfast/base';
-import { startTool, type ToolEnvironment } from '@holdfast/mariadb/server';
 import { unlessTorn } from '../recovery/torn-log.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { transactionsIn, errantTail, type GtidComparison } from './errant-transactions.ts';
+import { errantTail, transactionsIn, type GtidComparison } from './errant-transactions.ts';
+import { startTool, type ToolEnvironment } from '../programs/tools.ts';
 
 /** The interval between scans of the folder, in ms. */
 const SCAN_INTERVAL = 1_000;

@@ -2,7 +2,7 @@
  * Finds errant transactions: those in one server's binary log that another server lacks. Two logs are identical up to
  * some transaction and differ from there on, so the errant ones form the tail of the log. Pure.
  */
-import { HEARTBEAT_TABLE } from '@holdfast/mariadb';
+import { HEARTBEAT_TABLE } from './heartbeat-table.ts';
 
 export interface LoggedTransaction {
   readonly gtid: string;

@@ -3,11 +3,11 @@
  * and counts as a lease renewal. An unreachable lease store therefore causes no failover by itself.
  */
 import { sleep, untilTick } from '@holdfast/base';
-import { BEAT, HEARTBEAT_TABLE } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
+import { BEAT, HEARTBEAT_TABLE } from './heartbeat-table.ts';
 
 const INTERVAL = 200;
 const REST_INTERVAL = 500;

@@ -2,8 +2,8 @@
  * Finds the connections whose locks a replica's applier threads wait for. MariaDB says who holds a metadata lock, but not which one a
  * thread waits for. A waiting request keeps later ones out, though, so a request of our own that fails at once reveals the table.
  */
-import { errorNumber, quotedName, refusalNumber } from '@holdfast/mariadb';
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
+import { errorNumber, refusalNumber, type ServerRow, type ServerSession } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 
 export interface LockHolder {
   readonly id: number;

@@ -3,7 +3,6 @@
  * switchovers.
  */
 import { sleep } from '@holdfast/base';
-import { replicaUser } from '@holdfast/mariadb';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import type { FinishingReads } from '../cluster/finishing-reads.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
@@ -22,14 +21,15 @@ import {
   type Acknowledgements,
 } from './replication-sql.ts';
 import { differs, mayDiffer } from '../verify/comparison-record.ts';
+import { replicaUser } from '../accounts/database-accounts.ts';
 
 /** All values are in ms at the default failover timeout, and scale with it. */
 const PRIMARY_TIMING = {
   /** The standby is replaced if it acknowledges nothing for this long while writes are waiting. */
   stall: 1_500,
-  /** Without an acknowledgement for this long, a heartbeat is missing. */
+  /** The standby counts as steady for this long after an acknowledgement. */
   steady: 300,
-  /** How long a disconnected standby gets to reconnect. It does so at once, if at all. */
+  /** How long a disconnected standby gets to reconnect. This is short, because a healthy one reconnects immediately. */
   gone: 60,
   /** The delay before an extra heartbeat follows an unacknowledged write, and the interval between further ones. */
   nudge: 60,
@@ -43,7 +43,7 @@ const PRIMARY_TIMING = {
   /** How long a switchover target may be unresponsive, and how long it gets to catch up. */
   patience: 2_000,
   catchUpFirst: 5_000,
-  /** The interval between attempts to replace a standby that differs. */
+  /** The interval between attempts to replace a standby whose data differs from the primary's. */
   replace: 5_000,
   /** How long the first standby waits for the other members to finish their clones. */
   joining: 10_000,
@@ -83,7 +83,7 @@ export class PrimaryRole {
   #replacedAt = -Infinity;
   /** The accounts of all replicas but one are locked. */
   #hasLockedOut = false;
-  /** The position of the first replica that could have become the standby of a primary that is alone, and when that was. */
+  /** While the primary commits alone: the position of the first replica that was fit to be the standby, and when it was seen. */
   #firstCandidate: { readonly sequence: number; readonly at: number } | undefined;
 
   constructor(deps: ReplicationDependencies, pace: ReconcilePace, reads: FinishingReads) {
@@ -133,7 +133,7 @@ export class PrimaryRole {
     else if (now - this.#acknowledgedAt > this.#limit('stall')) await this.#killIfDiskFull();
   }
 
-  /** Returns whether the standby differs from the primary, and a replica that agrees could take its place. */
+  /** Returns whether the standby differs from the primary, and a replica with the same data could take its place. */
   async #hasBetterStandby(lease: DatabaseLease): Promise<boolean> {
     const { others, fetchRunning, clock } = this.#deps;
     // A clone would block the change.
@@ -295,12 +295,13 @@ export class PrimaryRole {
   }
 
   /**
-   * A clone's binary log begins at its position, so a member with an older clone could not follow it, and would clone again. Writes go on
-   * meanwhile, because the primary is alone.
+   * Returns whether to delay naming this candidate as the standby, because another member is still cloning. The candidate's binary
+   * log begins at its own clone, so a member with an older clone could not follow it. Writes go on, because the primary commits alone.
    */
   async #isAnotherJoining({ state }: Candidate): Promise<boolean> {
     const { others, fetchState, clock } = this.#deps;
-    const { sequence, at } = (this.#firstCandidate ??= { sequence: sequenceOf(state.gtid), at: clock() });
+    this.#firstCandidate ??= { sequence: sequenceOf(state.gtid), at: clock() };
+    const { sequence, at } = this.#firstCandidate;
     if (clock() - at > this.#limit('joining')) return false;
     const states = await Promise.all(others.map(fetchState));
     return states.some((other) => other !== undefined && sequenceOf(other.gtid) < sequence);
@@ -388,7 +389,7 @@ export class PrimaryRole {
     );
     const { lease } = this.#deps.keeper;
     const agreeing = candidates.filter(({ member }) => !differs(lease, member.id));
-    // The replica that is to replace a differing standby has yet to connect.
+    // A standby whose data differs was just dismissed, and its replacement may not have connected yet.
     const isReplacing = this.#deps.clock() - this.#replacedAt < this.#limit('patience');
     const target = lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>

@@ -2,7 +2,7 @@
  * Lets a replica commit without flushing, because no promise rests on its disk: it acknowledges from its unsynced relay log anyway. A
  * server starts with full flushing, and returns to it before it takes the lease. See relaxed-run.ts for what a crash then means.
  */
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { judgeRelaxedRun, stateAfter, type RecoveredData, type RelaxedRun } from '../recovery/relaxed-run.ts';
 import { FLUSH_EVERY_COMMIT, FLUSH_REDO_LOG, RELAX_FLUSHING } from '../server/flushing.ts';
 import type { ReplicationDependencies } from './dependencies.ts';

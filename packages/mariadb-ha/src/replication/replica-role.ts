@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/base';
 import { quoted } from '@holdfast/base/text';
-import { tolerateMemoryTable } from '@holdfast/mariadb/tables';
 import type { DataReport } from '../recovery/data-report.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';
@@ -20,16 +19,17 @@ import { ReplicaFlushing } from './replica-flushing.ts';
 import {
   allowOnly,
   appliedPosition,
-  probeUpstream,
-  startReplicating,
-  hasUpstreamAccepted,
-  replicaStatus,
-  changeUpstream,
   binlogSequence,
+  changeUpstream,
+  hasUpstreamAccepted,
+  probeUpstream,
+  replicaStatus,
   startApplying,
-  type UpstreamProbe,
+  startReplicating,
   type ReplicaStatus,
+  type UpstreamProbe,
 } from './replication-sql.ts';
+import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 
 /** The TLS error for an upstream with a missing or different certificate. */
 const NOT_TRUSTED = 2026;

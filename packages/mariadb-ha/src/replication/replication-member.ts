@@ -434,7 +434,10 @@ export class ReplicationMember implements ClusterMember {
     this.#pace.alert();
     if (problem !== this.#problem) this.#deps.log(problem, 'warn');
     this.#problem = problem;
-    if (this.#state.running !== undefined) return void this.#reconnect(this.#state.running);
+    if (this.#state.running !== undefined) {
+      void this.#reconnect(this.#state.running);
+      return;
+    }
     // A start has failed, so whatever was claimed for it has to be decided again.
     this.#deps.server.kill();
     this.#onExited();

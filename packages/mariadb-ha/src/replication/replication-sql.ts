@@ -1,10 +1,10 @@
 /** The SQL that a replication member runs on its own server, as a primary and as a replica. */
-import { errorNumber, GROUP_CERTIFICATE } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
-import { keepingStatements } from '@holdfast/mariadb/tables';
+import { errorNumber, type ServerSession } from '@holdfast/mariadb';
 import { processList } from '../cluster/connections.ts';
 import { sequenceOf } from './gtid.ts';
 import { addressKey, type Upstream } from '../cluster/member.ts';
+import { GROUP_CERTIFICATE } from '../accounts/database-accounts.ts';
+import { keepingStatements } from '../accounts/erasure-procedure.ts';
 
 /** MariaDB does not sync `master.info`, `relay-log.info` and the relay logs, so a power cut can leave any of them empty or missing. */
 const UNREADABLE_REPLICA_FILES = 1201;

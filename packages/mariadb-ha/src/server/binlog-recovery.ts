@@ -6,8 +6,9 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readRange } from '@holdfast/base/files';
-import { offlineServer, startTool, ToolFailure, type ToolEnvironment } from '@holdfast/mariadb/server';
 import type { ReplicationOptions } from './server-config.ts';
+import { offlineServer } from '../programs/offline-server.ts';
+import { startTool, ToolFailure, type ToolEnvironment } from '../programs/tools.ts';
 
 /** The base name of the binary log. See `replicationLines`. */
 const LOG = 'binlog';

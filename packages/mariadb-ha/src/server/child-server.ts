@@ -2,14 +2,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { failuresAfter, OperationError } from '@holdfast/base';
-import {
-  diagnose,
-  isRunning,
-  type ServerCommand,
-  type ServerProcess,
-  type ServerRun,
-} from '@holdfast/mariadb/server';
 import { corruptionIn } from '../recovery/corruption.ts';
+import { diagnose } from '../programs/diagnosis.ts';
+import { isRunning, type ServerCommand, type ServerProcess, type ServerRun } from './server-process.ts';
 
 export interface ChildServerDependencies {
   readonly searchPath: string;
@@ -78,7 +73,9 @@ export class ChildServer implements ServerProcess {
     const { failures = 0 } = this.#run ?? {};
     this.#child = child;
     this.#run = { failures };
-    void this.#deps.watch?.(child).then((wasKilled) => wasKilled && (this.#killed = child));
+    void this.#deps.watch?.(child).then((wasKilled) => {
+      if (wasKilled) this.#killed = child;
+    });
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {
         const run = { failures, ...this.#run };

@@ -11,7 +11,7 @@ import { basename, dirname, join } from 'node:path';
 import { errorCode, OperationError } from '@holdfast/base';
 import { syncFolder, syncTree } from '@holdfast/base/files';
 import { requireProgram } from '@holdfast/base/processes';
-import { installedZones, timeZoneTables } from '@holdfast/mariadb/server';
+import { installedZones, timeZoneTables } from '@holdfast/mariadb/installation';
 
 export interface DataFolderOptions {
   /** The data directory. Nothing happens if it exists and is not empty. */

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { errorCode, OperationError } from '@holdfast/base';
 import { readIfThere } from '@holdfast/base/files';
-import { isRunning, type ServerProcess } from '@holdfast/mariadb/server';
 import { storedData, writeStamp, type DataStamp } from './data-stamp.ts';
 import { pendingRestore } from '../backup/restored-data.ts';
 import { binlogToPurgeTo } from '../storage/disk-watch.ts';
@@ -16,6 +15,7 @@ import { historyFile } from '../cluster/agent-server.ts';
 import { serverPaths } from './server-config.ts';
 import { mismatchProblem, nextStamp, singleMismatch } from './data-record.ts';
 import type { ServerState } from './server-state.ts';
+import { isRunning, type ServerProcess } from './server-process.ts';
 
 /** The interval at which `poll` must be called. */
 export const GUARD_INTERVAL_MS = 1_000;

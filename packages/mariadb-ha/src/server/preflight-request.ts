@@ -1,6 +1,6 @@
 /** What the controller tells a preflight Job. */
 import * as z from 'zod';
-import { settingsSchema } from '@holdfast/mariadb/settings';
+import { settingsSchema } from '../settings/settings-file.ts';
 
 /** With this environment variable, `holdfast agent` runs the check instead of a server. It holds the request as JSON. */
 export const PREFLIGHT_VARIABLE = 'HOLDFAST_PREFLIGHT';

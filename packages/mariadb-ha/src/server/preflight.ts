@@ -5,14 +5,14 @@
 import { tmpdir } from 'node:os';
 import { requireProgram } from '@holdfast/base/processes';
 import {
-  checkSeries,
   compareSeries,
   pathForVersion,
   programVersion,
   type ServerVersion,
-} from '@holdfast/mariadb/server';
-import { checkSettings, type SettingsCheck } from '@holdfast/mariadb/settings';
+} from '@holdfast/mariadb/installation';
 import { requireUpgradeTool } from './upgrade-data.ts';
+import { checkSeries } from '../programs/data-version.ts';
+import { checkSettings, type SettingsCheck } from '../settings/check-settings.ts';
 
 export interface Preflight extends SettingsCheck {
   /** The version that last used each server's data, by the server's name. */

@@ -3,41 +3,37 @@ import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { replaceFile } from '@holdfast/base/files';
 import { requireProgram } from '@holdfast/base/processes';
-import {
-  accountsSql,
-  anyHost,
-  localHosts,
-  makeGroupCertificate,
-  serverLimits,
-  SYNC_TABLE_PRIVILEGES,
-  tablePrivilegesSql,
-  type AccountHosts,
-  type DatabaseAccounts,
-} from '@holdfast/mariadb';
+import { makeGroupCertificate, SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb/accounts';
+import { compareSeries, programVersion, type ServerVersion } from '@holdfast/mariadb/installation';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import {
-  claimData,
-  compareSeries,
-  presentRedoLog,
-  programVersion,
-  redoLogSize,
-  selectSeries,
-  type ServerCommand,
-  type ServerVersion,
-  type ToolEnvironment,
-} from '@holdfast/mariadb/server';
-import { givenSettingsFile, globalVariables, initFileSql, restartSettings } from '@holdfast/mariadb/settings';
-import { erasureSql } from '@holdfast/mariadb/tables';
-import { proxyRoutinesSql } from '@holdfast/sql-proxy/routing';
+import { proxyRoutinesSql } from '@holdfast/sql-proxy/agent';
 import { continueSequence, noteUnloggedStart } from '../backup/binlog-files.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from './data-folder.ts';
-import { serverPaths, serverConfig, type ServerConfigOptions } from './server-config.ts';
+import { serverConfig, serverPaths, type ServerConfigOptions } from './server-config.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
 import { recordGap } from '../recovery/find-gap.ts';
 import { recoverWithBinlog } from './binlog-recovery.ts';
 import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
+import { accountsSql } from '../accounts/accounts-sql.ts';
+import {
+  anyHost,
+  localHosts,
+  type AccountHosts,
+  type DatabaseAccounts,
+} from '../accounts/database-accounts.ts';
+import { serverLimits } from '../accounts/account-limits.ts';
+import { tablePrivilegesSql } from '../accounts/table-privileges.ts';
+import { claimData, selectSeries } from '../programs/data-version.ts';
+import { presentRedoLog, redoLogSize } from '../programs/redo-log.ts';
+import type { ServerCommand } from './server-process.ts';
+import type { ToolEnvironment } from '../programs/tools.ts';
+import { givenSettingsFile } from '../settings/live-settings.ts';
+import { globalVariables } from '../settings/default-settings.ts';
+import { initFileSql } from '../settings/setting-syntax.ts';
+import { restartSettings } from '../settings/restart-settings.ts';
+import { erasureSql } from '../accounts/erasure-procedure.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<

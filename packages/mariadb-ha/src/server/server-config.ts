@@ -6,15 +6,19 @@
 
 import { join } from 'node:path';
 import { UserError } from '@holdfast/base';
-import { GROUP_CERTIFICATE } from '@holdfast/mariadb';
+import { SQL_MODE } from '@holdfast/mariadb';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import { quotedOption, SMALLEST_REDO_LOG } from '@holdfast/mariadb/server';
-import { MAX_CONNECTIONS, optionLines, restartSettings, SQL_MODE } from '@holdfast/mariadb/settings';
-import { ENFORCE_INNODB, EXEMPT_SERVICES } from '@holdfast/mariadb/tables';
 import { galeraLines, type GaleraOptions } from '../galera/options.ts';
 import { binlogFileSize } from '../storage/binlog-retention.ts';
 import { gcacheSize } from '../storage/gcache.ts';
 import { FENCE } from '../site/fence.ts';
+import { GROUP_CERTIFICATE } from '../accounts/database-accounts.ts';
+import { quotedOption } from '../programs/option-file.ts';
+import { SMALLEST_REDO_LOG } from '../programs/redo-log.ts';
+import { MAX_CONNECTIONS } from '../settings/default-settings.ts';
+import { optionLines } from '../settings/setting-syntax.ts';
+import { restartSettings } from '../settings/restart-settings.ts';
+import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 
 export interface ServerPaths {
   /** The data directory, created by `initialiseDataFolder`. */

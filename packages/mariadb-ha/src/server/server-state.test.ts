@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { failuresAfter } from '@holdfast/base';
 import { RESTART_BACKOFF, STABLE_AFTER } from '@holdfast/base/testing';
-import type { ServerRun } from '@holdfast/mariadb/server';
 import { serverState, type ServerState } from './server-state.ts';
+import type { ServerRun } from './server-process.ts';
 
 test('a running server has the state of its last probe, and is never due for a start', () => {
   const answers: ServerState[] = [{ state: 'ready' }, { state: 'unready', problem: 'no answer' }];

@@ -1,6 +1,6 @@
 /** Derives a server's state, and whether it should be started, from its most recent run. Pure. */
 import { restartsIn, stateAfterEnd } from '@holdfast/base';
-import type { ServerRun } from '@holdfast/mariadb/server';
+import type { ServerRun } from './server-process.ts';
 
 /**
  * The states other than `ready` are:

@@ -8,41 +8,20 @@ import { createConnection } from 'mysql2/promise';
 import { defined, messageOf, sleep } from '@holdfast/base';
 import { NotListening, probeGreeting } from '@holdfast/base/liveness';
 import {
-  accountsChangeSql,
-  adoptAccountsSql,
   connectionOptions,
   connectionUrl,
   errorNumber,
+  OWN_SESSION,
   probeDatabase,
   skipCausalReads,
-  SYNC_TABLE_PRIVILEGES,
   timedQuery,
   type ConnectionUse,
-  type DatabaseAccounts,
   type DatabaseProbeResult,
 } from '@holdfast/mariadb';
+import { SYNC_TABLE_PRIVILEGES } from '@holdfast/mariadb/accounts';
+import { LockWatch } from '@holdfast/mariadb/activity';
+import type { ServerVersion } from '@holdfast/mariadb/installation';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import {
-  connectionWarning,
-  countByUserFrom,
-  IS_FULL,
-  isRunning,
-  knownCause,
-  LockWatch,
-  OWN_SESSION,
-  ToolFailure,
-  type ServerProcess,
-  type ServerRun,
-  type ServerVersion,
-} from '@holdfast/mariadb/server';
-import {
-  dynamicSettings,
-  givenSettingsFile,
-  LiveSettings,
-  queryLogFiles,
-  QueryLogs,
-  type Query,
-} from '@holdfast/mariadb/settings';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import {
   hostsOf,
@@ -56,10 +35,20 @@ import {
 } from './prepare-server.ts';
 import { serverPaths } from './server-config.ts';
 import { serverState, type ServerState } from './server-state.ts';
-import { usualPause, type PollPause } from './lull.ts';
+import { usualPause, type PollPause } from './idle-polling.ts';
 import { ServerWatch } from './server-watch.ts';
 import { RUNS_EVENTS } from '../events/event-hold.ts';
 import { fencedSchedulerSql } from '../site/fence.ts';
+import { accountsChangeSql, adoptAccountsSql } from '../accounts/accounts-sql.ts';
+import type { DatabaseAccounts } from '../accounts/database-accounts.ts';
+import { connectionWarning, countByUserFrom, IS_FULL } from './connection-warning.ts';
+import { isRunning, type ServerProcess, type ServerRun } from './server-process.ts';
+import { knownCause } from '../programs/diagnosis.ts';
+import { ToolFailure } from '../programs/tools.ts';
+import { dynamicSettings } from '../settings/restart-settings.ts';
+import { givenSettingsFile, LiveSettings } from '../settings/live-settings.ts';
+import { queryLogFiles, QueryLogs } from '../settings/query-logs.ts';
+import type { Query } from '../settings/set-variables.ts';
 
 export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;
@@ -258,7 +247,8 @@ export class ServerSupervisor {
     await this.#locks.update(answer.connections, accounts.admin);
     const desired = readDesired();
     // The settings go first, because a change of the accounts may replace the password in the URL.
-    const live = (this.#live ??= new LiveSettings(givenSettingsFile(this.#deps.place)));
+    this.#live ??= new LiveSettings(givenSettingsFile(this.#deps.place));
+    const live = this.#live;
     const ofSettings = await this.#followSettings(url, desired, live);
     const ofAccounts = await this.#followAccounts(url, desired);
     const tried = await desired.then(

@@ -1,7 +1,7 @@
 /** Probes a server: frequently until it first responds, and then every second. */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '@holdfast/base';
-import { usualPause, type PollPause } from './lull.ts';
+import { usualPause, type PollPause } from './idle-polling.ts';
 import type { ServerState } from './server-state.ts';
 
 /** The intervals between probes, in ms. The last is the longest delay that a timer supports. */
@@ -52,7 +52,8 @@ export class ServerWatch {
   /** Resolves when `state` is up to date. That of a starting server always is. */
   probeNow(): Promise<void> {
     if (this.#state.state === 'starting' || this.#signal.aborted) return Promise.resolve();
-    const probed = (this.#probed ??= Promise.withResolvers());
+    this.#probed ??= Promise.withResolvers();
+    const probed = this.#probed;
     this.#currentProbe.abort();
     return probed.promise;
   }

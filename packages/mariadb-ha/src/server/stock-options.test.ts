@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { namesLike } from '@holdfast/mariadb/options';
-import { globalVariables } from '@holdfast/mariadb/settings';
 import { serverConfig, type ServerConfigOptions } from './server-config.ts';
 import { formerDefaults } from './upgrade-data.ts';
+import { globalVariables } from '../settings/default-settings.ts';
 
 const MANUAL = new URL('../../../../docs/guides/database-settings.md', import.meta.url);
 const SINGLE: ServerConfigOptions = {

@@ -7,16 +7,10 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperationError, UserError } from '@holdfast/base';
 import { syncTree, writeFileSafely } from '@holdfast/base/files';
-import {
-  compareSeries,
-  dataVersion,
-  programVersion,
-  seriesOf,
-  startTool,
-  withTemporaryServer,
-  type ServerVersion,
-  type ToolEnvironment,
-} from '@holdfast/mariadb/server';
+import { compareSeries, programVersion, seriesOf, type ServerVersion } from '@holdfast/mariadb/installation';
+import { dataVersion } from '../programs/data-version.ts';
+import { startTool, type ToolEnvironment } from '../programs/tools.ts';
+import { withTemporaryServer } from '../programs/temporary-server.ts';
 
 const TOOL = 'mariadb-upgrade';
 /** This file is in the data directory from the start of an upgrade until its server has shut down cleanly. */

@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises';
-import type { VolumeUsage } from '@holdfast/mariadb/server';
+import type { VolumeUsage } from '../programs/diagnosis.ts';
 
 /** Returns the sizes of the folder's file system, or undefined on an error, which the server will report by itself. */
 export async function volumeOf(folder: string): Promise<VolumeUsage | undefined> {

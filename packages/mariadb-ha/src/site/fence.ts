@@ -3,10 +3,12 @@
  * failover, so this uses `init_connect`, from which the administrator and the replicas are exempt.
  */
 import { OperationError, pollUntil } from '@holdfast/base';
-import { adminUser, heartbeatUser, hexText, migratorUser, replicaUser } from '@holdfast/mariadb';
-import type { ServerSession } from '@holdfast/mariadb/server';
-import { EXEMPT_SERVICES } from '@holdfast/mariadb/tables';
-import { processList, killConnections, connectionsOf } from '../cluster/connections.ts';
+import type { ServerSession } from '@holdfast/mariadb';
+import { adminUser, migratorUser } from '@holdfast/mariadb/accounts';
+import { hexText } from '@holdfast/mariadb/sql';
+import { connectionsOf, killConnections, processList } from '../cluster/connections.ts';
+import { heartbeatUser, replicaUser } from '../accounts/database-accounts.ts';
+import { EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -66,4 +68,12 @@ export async function setFence(
   const haveEnded = async (): Promise<boolean> => (await connections()).every((id) => !killed.includes(id));
   if (isClosed && !(await pollUntil(haveEnded, { interval: 20, timeout: 20_000 })))
     throw new OperationError('a transaction of the application is still ending');
+}
+
+/** Returns the statements that drop the position that restored data has brought along, and store a new one if there is one. */
+export function replacePositionSql(position: string | undefined): string[] {
+  return [
+    `DROP TABLE IF EXISTS ${POSITION_TABLE}`,
+    ...(position === undefined ? [] : createPositionSql(position)),
+  ];
 }

@@ -1,19 +1,20 @@
 /** The `SiteServer` of a server whose files and socket are at hand. */
 import pLimit from 'p-limit';
 import { OperationError } from '@holdfast/base';
-import { errorNumber, quotedName, retryWhilePaused, type Account } from '@holdfast/mariadb';
-import { ServerSession } from '@holdfast/mariadb/server';
+import { errorNumber, retryWhilePaused, ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { holdTable } from '@holdfast/mariadb/tables';
 import {
-  POSITION_TABLE,
   createPositionSql,
-  setFence,
   hasPositionTable,
   isFenced,
+  POSITION_TABLE,
   SERVER_ERROR,
+  setFence,
 } from './fence.ts';
 import { serverPaths } from '../server/server-config.ts';
-import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from '../backup/backup-server.ts';
+import type { ApplyRequest, PositionRequest, SiteServer, StoredPosition } from '../backup/backup-server.ts';
 import type { Readable } from 'node:stream';
 import { join } from 'node:path';
 import { keepLocal, readEvents, reloadEvent, writeStatus } from '../events/event-sql.ts';
@@ -52,7 +53,8 @@ export class LocalSite implements SiteServer {
         this.#completed = !isClosed;
         const { role, recordFile } = this.#deps;
         await setFence(session, isClosed, !role.isMember && readEventHold(recordFile) === undefined);
-        return (this.#completed = isClosed);
+        this.#completed = isClosed;
+        return this.#completed;
       }),
     );
   }

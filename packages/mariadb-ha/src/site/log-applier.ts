@@ -5,32 +5,33 @@
  */
 import { join } from 'node:path';
 import { OperationError } from '@holdfast/base';
-import { hexText, retryWhilePaused, type Account } from '@holdfast/mariadb';
-import {
-  DIES_WITH_PARENT,
-  OWN_SESSION,
-  startTool,
-  ToolFailure,
-  withLogin,
-  type ServerSession,
-  type Tool,
-  type ToolEnvironment,
-} from '@holdfast/mariadb/server';
-import { MINIMAL_IMAGE, TOLERATE_MEMORY_TABLES } from '@holdfast/mariadb/tables';
 import { writeFile, rm } from 'node:fs/promises';
+import { OWN_SESSION, retryWhilePaused, type ServerSession } from '@holdfast/mariadb';
+import type { Account } from '@holdfast/mariadb/accounts';
+import { hexText } from '@holdfast/mariadb/sql';
+import { MINIMAL_IMAGE } from '@holdfast/mariadb/tables';
 import {
-  rowEvents,
-  TransactionTracker,
-  MAGIC,
-  type Transaction,
   erasuresOf,
   EventSplitter,
+  BINLOG_MAGIC,
+  rowEvents,
+  TransactionTracker,
+  type Transaction,
 } from '../backup/binlog-events.ts';
-import { UNCERTAIN, POSITION_TABLE } from './fence.ts';
+import { POSITION_TABLE, UNCERTAIN } from './fence.ts';
 import { randomUUID } from 'node:crypto';
 import type { ApplyRequest } from '../backup/backup-server.ts';
 import { pipeline } from 'node:stream/promises';
 import { LENIENT_SESSION } from '../backup/replay-settings.ts';
+import {
+  DIES_WITH_PARENT,
+  startTool,
+  ToolFailure,
+  withLogin,
+  type Tool,
+  type ToolEnvironment,
+} from '../programs/tools.ts';
+import { TOLERATE_MEMORY_TABLES } from '../tables/memory-tables.ts';
 
 export interface ApplyTarget extends ToolEnvironment {
   readonly session: ServerSession;
@@ -100,7 +101,8 @@ class Applier implements AsyncDisposable {
   /** @param ended the transaction, if this is its last event */
   async add(event: Buffer, ended: Transaction | undefined): Promise<void> {
     this.#held.push(event);
-    if ((this.#heldBytes += event.length) >= MAX_HELD_BYTES) await this.#spill();
+    this.#heldBytes += event.length;
+    if (this.#heldBytes >= MAX_HELD_BYTES) await this.#spill();
     if (ended === undefined) return;
     const isErasure = erasuresOf(ended).length > 0;
     const rows = this.#hasFile || isErasure ? undefined : rowEvents(this.#held);
@@ -134,7 +136,7 @@ class Applier implements AsyncDisposable {
   }
 
   async #spill(): Promise<void> {
-    const start = this.#hasFile ? [] : [MAGIC, this.#format];
+    const start = this.#hasFile ? [] : [BINLOG_MAGIC, this.#format];
     await writeFile(this.#file, Buffer.concat([...start, ...this.#held.splice(0)]), {
       flag: this.#hasFile ? 'a' : 'w',
       mode: 0o600,

@@ -1,5 +1,5 @@
 /** How much of a volume a member's binary logs may take, and which of them to purge. Sizes are in bytes. Pure. */
-import type { VolumeUsage } from '@holdfast/mariadb/server';
+import type { VolumeUsage } from '../programs/diagnosis.ts';
 
 const MIB = 1_048_576;
 /** The logs take at most these shares of the volume, and of the space that everything else leaves. */

@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { messageOf, sleep, untilTick } from '@holdfast/base';
-import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
+import type { TaskDependencies } from '../cluster/task-dependencies.ts';
 import { volumeOf } from '../server/volume.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { oldestBinlogToKeep, type Binlog } from './binlog-retention.ts';
@@ -11,11 +11,11 @@ import { volumeWarnings } from './volume-warning.ts';
 const POLL_INTERVAL_MS = 2_000;
 
 export class DiskWatch {
-  readonly #deps: MaintenanceDependencies;
+  readonly #deps: TaskDependencies;
   #lastFailure: string | undefined;
   warnings: readonly string[] = [];
 
-  constructor(deps: MaintenanceDependencies) {
+  constructor(deps: TaskDependencies) {
     this.#deps = deps;
   }
 

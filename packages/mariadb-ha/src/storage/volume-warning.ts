@@ -1,4 +1,4 @@
-import { volumeProblem, type VolumeUsage } from '@holdfast/mariadb/server';
+import { volumeProblem, type VolumeUsage } from '../programs/diagnosis.ts';
 
 const WARN_AT_PERCENT = 80;
 /** A volume that may grow does so before there is anything to warn of. */

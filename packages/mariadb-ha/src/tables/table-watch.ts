@@ -3,24 +3,24 @@
  * rule out.
  */
 import { sleep } from '@holdfast/base';
-import { hexText, quotedName } from '@holdfast/mariadb';
+import type { ServerSession } from '@holdfast/mariadb';
 import type { SeveralServers } from '@holdfast/mariadb/options';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { hexText, quotedName } from '@holdfast/mariadb/sql';
 import {
   changeRefusal,
   tablesIn,
   tablesQuery,
   tableWarnings,
-  tolerateMemoryTables,
   type TableFacts,
 } from '@holdfast/mariadb/tables';
-import { usualPause, type PollPause } from '../server/lull.ts';
-import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
+import { usualPause, type PollPause } from '../server/idle-polling.ts';
+import type { TaskDependencies } from '../cluster/task-dependencies.ts';
 import type { MemberState } from '../cluster/member.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { tablesFingerprint } from './tables-fingerprint.ts';
+import { tolerateMemoryTables } from './memory-tables.ts';
 
-export interface TableWatchDependencies extends MaintenanceDependencies {
+export interface TableWatchDependencies extends TaskDependencies {
   readonly database: string;
   readonly isPrimary: () => boolean;
   readonly pause?: PollPause;

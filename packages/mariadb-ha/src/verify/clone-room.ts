@@ -3,7 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationError } from '@holdfast/base';
 import { megabytes } from '@holdfast/base/text';
-import { volumeProblem, type VolumeUsage } from '@holdfast/mariadb/server';
+import { volumeProblem, type VolumeUsage } from '../programs/diagnosis.ts';
 
 /** A clone has none of these logs. */
 const NOT_CLONED = /^((binlog|relay)\.\d+|galera\.cache|gcache\.page\.\d+|ib_logfile0)$/;

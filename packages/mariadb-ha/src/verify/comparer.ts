@@ -4,8 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf, type Log } from '@holdfast/base';
-import { DRILL_SCHEMA, hexText, lockName } from '@holdfast/mariadb';
+import { lockName } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import type { Queryable } from '@holdfast/mariadb/compare';
+import { hexText } from '@holdfast/mariadb/sql';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
@@ -17,7 +19,7 @@ import { dueReason, takenOver, withDueRun } from './record-changes.ts';
 import { RepairOrders } from './repair-orders.ts';
 import { Survey, type SurveyDependencies } from './survey.ts';
 import type { ComparisonDependencies } from './table-comparison.ts';
-import { usualPause, type PollPause } from '../server/lull.ts';
+import { usualPause, type PollPause } from '../server/idle-polling.ts';
 
 /** All values are in ms. */
 const TIMING = {

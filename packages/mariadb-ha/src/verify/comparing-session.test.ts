@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import type { ServerSession } from '@holdfast/mariadb';
 import { ComparingSession } from './comparing-session.ts';
 
 class Connection {

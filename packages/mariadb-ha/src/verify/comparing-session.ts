@@ -1,8 +1,7 @@
 /** A session for comparisons. It can reserve its connection, holds nothing open while it is idle, and gives way to schema changes. */
 import { sleep } from '@holdfast/base';
-import { isFatal } from '@holdfast/mariadb';
+import { isFatal, type ServerRow, type ServerSession } from '@holdfast/mariadb';
 import { COMPARING_SESSION } from '@holdfast/mariadb/compare';
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 import { processList } from '../cluster/connections.ts';
 
 /** All values are in ms. */
@@ -54,7 +53,8 @@ export class ComparingSession {
     clearTimeout(this.#idle);
     this.#isReleased = false;
     this.#running += 1;
-    const connecting = (this.#connected ??= this.#open());
+    this.#connected ??= this.#open();
+    const connecting = this.#connected;
     let over: AbortController | undefined;
     const slow = setTimeout(() => {
       over = new AbortController();

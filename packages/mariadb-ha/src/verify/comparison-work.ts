@@ -3,7 +3,8 @@
  * of all tables continues in between.
  */
 import { OperationError, sleep } from '@holdfast/base';
-import { adminUser, heartbeatUser, quotingMessageOf } from '@holdfast/mariadb';
+import { quotingMessageOf } from '@holdfast/mariadb';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import { differingObjects } from '@holdfast/mariadb/compare';
 import { hasLocalRows } from '@holdfast/mariadb/tables';
 import type { FoundDifference } from './comparison-record.ts';
@@ -15,6 +16,7 @@ import { nameOf, type Ask, type FiledTable } from './questions.ts';
 import { withDifferences, withRunFinished, withSkipped } from './record-changes.ts';
 import { TableComparison, type ComparisonDependencies, type TableResult } from './table-comparison.ts';
 import type { Marks } from './table-marks.ts';
+import { heartbeatUser } from '../accounts/database-accounts.ts';
 
 /** An object differs only if neither server's definition changes in this many readings, this many ms apart. */
 const READINGS = 3;
@@ -236,7 +238,8 @@ export class ComparisonWork {
   #stageOf(run: string, table: FiledTable | undefined): Stage {
     const known = this.#stage;
     if (known?.run === run && known.table?.file === table?.file) return Object.assign(known, { table });
-    return (this.#stage = { run, table, done: new Set(), since: this.#state.clock() });
+    this.#stage = { run, table, done: new Set(), since: this.#state.clock() };
+    return this.#stage;
   }
 
   async #begin(stage: Stage, left: readonly string[], signal: AbortSignal): Promise<boolean> {
@@ -282,8 +285,10 @@ export class ComparisonWork {
     const { full, differences } = state.record;
     this.#stage = undefined;
     if (full === undefined) return;
-    if (table !== undefined)
-      return void (state.record = { ...state.record, full: { ...full, after: table.file } });
+    if (table !== undefined) {
+      state.record = { ...state.record, full: { ...full, after: table.file } };
+      return;
+    }
     const names = new Set(tables.map(nameOf));
     const standing = differences.filter(
       (one) => one.kind === 'definition' || names.has(one.table) || !done.has(one.server),

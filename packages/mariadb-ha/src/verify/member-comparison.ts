@@ -5,7 +5,7 @@ import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState } from '../cluster/member.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
-import type { PollPause } from '../server/lull.ts';
+import type { PollPause } from '../server/idle-polling.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { Comparer } from './comparer.ts';

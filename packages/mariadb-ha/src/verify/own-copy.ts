@@ -4,23 +4,22 @@ import pLimit from 'p-limit';
 import * as z from 'zod';
 import { OperationError } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
-import { DRILL_SCHEMA, errorNumber, hexText } from '@holdfast/mariadb';
+import { errorNumber, type ServerSession } from '@holdfast/mariadb';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import {
   checksumOf,
   describeTable,
   listTables,
   objectDefinitions,
-  qualifiedName,
   tableDefinition,
   whyServerDependent,
   type Checksum,
   type Circumstances,
   type ComparedTable,
   type Queryable,
-  type TableName,
 } from '@holdfast/mariadb/compare';
 import type { SeveralServers } from '@holdfast/mariadb/options';
-import type { ServerSession } from '@holdfast/mariadb/server';
+import { hexText, qualifiedName, type TableName } from '@holdfast/mariadb/sql';
 import { serverPaths } from '../server/server-config.ts';
 import { ComparingSession } from './comparing-session.ts';
 import { inherited, type Lineage } from './lineage.ts';
@@ -78,7 +77,8 @@ export class OwnCopy {
 
   /** Call it before the server's first start, when all tables that there are come from an earlier release. */
   lineage(): Promise<Lineage> {
-    return (this.#lineage ??= this.#load());
+    this.#lineage ??= this.#load();
+    return this.#lineage;
   }
 
   async #load(): Promise<Lineage> {

@@ -59,13 +59,19 @@ export class OwnRepair {
     if (order?.server !== self || order.life !== runId() || order.id === this.outcome?.id) return;
     if (donor === null || donor === self || lease.state !== 'active') return;
     const repair: Repair = { ...order, donor, epoch: lease.epoch, over: new AbortController() };
-    const fail = (problem: string): void => void (this.#repair === repair && this.abandon(problem));
+    const fail = (problem: string): void => {
+      if (this.#repair === repair) this.abandon(problem);
+    };
     this.#repair = repair;
     log(`its data differs from that of ${donor}, which it clones`, 'warn');
     // The member may need a clone of its own then, and two cannot be received at once.
     void untilExit(repair.over.signal).then(() => repair.staged ?? fail('its server has stopped'));
     stage(donor, repair.over.signal).then(
-      (staged) => (this.#repair === repair ? void (repair.staged = staged) : discard(staged)),
+      (staged) => {
+        if (this.#repair !== repair) return discard(staged);
+        repair.staged = staged;
+        return undefined;
+      },
       (error: unknown) => fail(messageOf(error)),
     );
   }

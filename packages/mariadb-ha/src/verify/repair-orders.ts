@@ -24,7 +24,10 @@ export class RepairOrders {
   async reconcile(): Promise<void> {
     const state = this.#state;
     if (state.record.repair !== undefined) return this.#follow(state.record.repair);
-    if (this.#due().length === 0) return void (this.#waitsSince = undefined);
+    if (this.#due().length === 0) {
+      this.#waitsSince = undefined;
+      return;
+    }
     if (state.clock() < this.#nextAt || (await state.isMigrating())) return;
     const server = this.#next();
     const runId = server === undefined ? undefined : state.survey.peer(server).runId;
@@ -57,7 +60,8 @@ export class RepairOrders {
 
   #hasWaited(): boolean {
     const now = this.#state.clock();
-    return now - (this.#waitsSince ??= now) > PATIENCE;
+    this.#waitsSince ??= now;
+    return now - this.#waitsSince > PATIENCE;
   }
 
   #follow({ id, server, life }: NonNullable<ComparisonRecord['repair']>): void {

@@ -3,7 +3,8 @@
  * the range still with a shared lock, until the other server has applied all of its writes.
  */
 import { abortable } from '@holdfast/base';
-import { checksumOf, isSameChecksum, qualifiedName, type ComparedTable } from '@holdfast/mariadb/compare';
+import { checksumOf, isSameChecksum, type ComparedTable } from '@holdfast/mariadb/compare';
+import { qualifiedName } from '@holdfast/mariadb/sql';
 import type { ComparingSession } from './comparing-session.ts';
 import type { OwnCopy } from './own-copy.ts';
 import type { Ask, Question } from './questions.ts';

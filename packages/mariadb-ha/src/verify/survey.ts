@@ -153,7 +153,8 @@ export class Survey {
     const { own, ask, others } = this.#deps;
     // A clone needs no comparison, but its server has to learn that its tables are the primary's.
     const cloned = this.ready.flatMap((id) => sharedMarks(this.marks, this.peer(id).marks ?? {}));
-    const lineage = (this.#lineage = withKnown(this.#lineage, cloned));
+    const lineage = withKnown(this.#lineage, cloned);
+    this.#lineage = lineage;
     this.#unverified.clear();
     const due = ['', ...this.ready].filter((id) => !isDeepStrictEqual(this.#stored.get(id), lineage));
     if (due.length === 0) return;

@@ -1,7 +1,7 @@
 /** Runs an SQL proxy in the test's process, in front of a test's servers. */
-import { passwordHashes, SqlProxy } from '@holdfast/sql-proxy';
-import { remoteNews, Routes } from '@holdfast/sql-proxy/routing';
 import { HOST } from '@holdfast/router/testing/haproxy';
+import { passwordHashes, Routes, SqlProxy } from '@holdfast/sql-proxy';
+import { remoteUpdates } from '@holdfast/sql-proxy/agent';
 import { keepLog } from '@holdfast/testing/kept-logs';
 import type { ReplicatedDatabase } from '../replicated.ts';
 
@@ -16,7 +16,7 @@ export class SqlProxyAddress implements Disposable {
   private constructor({ members }: ReplicatedDatabase) {
     const shared = { clock: () => performance.now(), log: (line: string) => void this.#logged.push(line) };
     const routes = new Routes({
-      sourceAt: (agent) => remoteNews(agent, () => 'password of holdfast-migrator'),
+      sourceAt: (agent) => remoteUpdates(agent, () => 'password of holdfast-migrator'),
       ...shared,
     });
     this.#proxy = new SqlProxy({

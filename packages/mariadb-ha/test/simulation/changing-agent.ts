@@ -68,12 +68,12 @@ export class ChangingAgent extends SimulatedAgent {
   }
 
   protected override launch(proxies: ProxyRoutes): MemberView {
-    const news = this.newNews(
+    const routing = this.newRouting(
       () => lifecycle.member,
       () => lifecycle.keeper,
     );
     const context = this.#context;
-    const shared = this.dependencies(proxies, news);
+    const shared = this.dependencies(proxies, routing);
     const { desired } = this;
     const replication = this.replicationServer();
     const onFiles = <Result>(act: () => Result): Promise<Result> => take(context, FILE_STEP).then(act);
@@ -91,7 +91,7 @@ export class ChangingAgent extends SimulatedAgent {
         kill: () => this.killServer(),
       },
       stopServer: () => this.#shutDown(),
-      clients: news,
+      clients: routing,
       newKeeper: (generation) => this.newKeeper(generation),
       newMember: (topology, keeper) => {
         const deps = { ...shared, keeper, fetchState: (member: MemberAddress) => lifecycle.stateOf(member) };

@@ -1,6 +1,7 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
-import { NewsFeed, Routes } from '@holdfast/sql-proxy/routing';
-import type { News } from '@holdfast/sql-proxy/testing';
+import { Routes } from '@holdfast/sql-proxy';
+import { UpdateFeed } from '@holdfast/sql-proxy/agent';
+import type { RoutingUpdate } from '@holdfast/sql-proxy/testing';
 import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { LeaseChange } from '../../src/cluster/lease.ts';
@@ -9,7 +10,7 @@ import { believeOwnVolume } from '../variants/believing.ts';
 import { ChangingAgent } from './changing-agent.ts';
 import { GaleraNode } from './simulated-galera.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
-import { NewsCall } from './simulated-news.ts';
+import { UpdatesCall } from './simulated-routing.ts';
 import type { Scenario } from './simulation.ts';
 
 type Break = () => void;
@@ -137,7 +138,7 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     makeFaulty: replacing(Routes.prototype, 'verdict', {
       value: function (this: Routes, ...[route, ...others]: Parameters<typeof verdict>) {
         const found = verdict.call(this, route, ...others);
-        return found === 'wait' && route.news?.primary === 'open' ? 'use' : found;
+        return found === 'wait' && route.update?.primary === 'open' ? 'use' : found;
       },
     }),
   },
@@ -145,9 +146,9 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     seed: 1,
     scenario: 'unheard failover',
     finding: /had replaced it/,
-    makeFaulty: replacing(NewsCall.prototype, 'deliver', {
-      value: function (this: NewsCall, news: News, waited: number) {
-        this.news.write(news.grant === undefined ? news : { ...news, grant: news.grant + waited });
+    makeFaulty: replacing(UpdatesCall.prototype, 'deliver', {
+      value: function (this: UpdatesCall, update: RoutingUpdate, waited: number) {
+        this.updates.write(update.grant === undefined ? update : { ...update, grant: update.grant + waited });
       },
     }),
   },
@@ -155,18 +156,18 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     seed: 1,
     scenario: 'unheard switchover',
     finding: /had replaced it/,
-    makeFaulty: replacing(NewsFeed.prototype, 'withdrawn', { value: () => Promise.resolve() }),
+    makeFaulty: replacing(UpdateFeed.prototype, 'withdrawn', { value: () => Promise.resolve() }),
   },
   'a switchover that does not drain the sessions': {
     seed: 1,
     scenario: 'harmless events',
     finding: /was cut|is read-only/,
-    makeFaulty: replacing(NewsFeed.prototype, 'drainPrimary', { value: () => true }),
+    makeFaulty: replacing(UpdateFeed.prototype, 'drainPrimary', { value: () => true }),
   },
   'a drain that is never resumed': {
     seed: 1,
     scenario: 'harmless events',
     finding: /waits although/,
-    makeFaulty: replacing(NewsFeed.prototype, 'resume', { value: () => undefined }),
+    makeFaulty: replacing(UpdateFeed.prototype, 'resume', { value: () => undefined }),
   },
 };

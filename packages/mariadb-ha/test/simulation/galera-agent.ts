@@ -1,15 +1,15 @@
 /** A Galera member's agent, with the real decision code and simulated surroundings. */
-import type { ServerRow, ServerSession } from '@holdfast/mariadb/server';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../../src/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
 import { GaleraMember } from '../../src/galera/galera-member.ts';
 import type { GaleraServer } from '../../src/galera/galera-server.ts';
 import { GALERA } from '../../src/recovery/data-report.ts';
+import type { ServerRow, ServerSession } from '@holdfast/mariadb';
 import { SimulatedProcess } from '@holdfast/testing/virtual-time';
 import type { PowerCutParts } from './power-cut.ts';
 import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
-import { SimulatedNews } from './simulated-news.ts';
+import { SimulatedRouting } from './simulated-routing.ts';
 
 /** The longest durations of a request, and of a recovery, a start or a clone, in ms. */
 const REQUEST = 6;
@@ -34,7 +34,7 @@ export class GaleraAgent {
   #member: GaleraMember | undefined;
   volume: GaleraVolume = { seqno: undefined };
   server: GaleraNode | undefined;
-  news: SimulatedNews | undefined;
+  routing: SimulatedRouting | undefined;
 
   constructor(number: number, about: GaleraSurroundings) {
     this.#number = number;
@@ -53,7 +53,7 @@ export class GaleraAgent {
     this.#about.time.as(this.#process, () => {
       this.#member = this.#makeMember();
       void this.#member.run(new AbortController().signal);
-      this.news?.start();
+      this.routing?.start();
     });
   }
 
@@ -61,7 +61,7 @@ export class GaleraAgent {
   kill(): void {
     this.#process.isAlive = false;
     this.server?.kill();
-    this.news?.onExit(this.#about.random.next() < 0.7);
+    this.routing?.onExit(this.#about.random.next() < 0.7);
   }
 
   #makeMember(): GaleraMember {
@@ -75,7 +75,7 @@ export class GaleraAgent {
       baseTimeout: DEFAULT_TIMEOUT,
       generation: { topology: 'galera', restore: 0 },
     });
-    const { feed } = (this.news = new SimulatedNews({
+    const { feed } = (this.routing = new SimulatedRouting({
       time,
       self: id,
       process: this.#process,

@@ -1,5 +1,4 @@
 /** A member's agent, with the real decision code and simulated surroundings. */
-import type { ServerSession } from '@holdfast/mariadb/server';
 import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { LeaseStore } from '../../src/cluster/lease-store.ts';
@@ -8,10 +7,11 @@ import type { Generation } from '../../src/cluster/lease.ts';
 import type { MemberDependencies } from '../../src/cluster/member-dependencies.ts';
 import type { ClusterMember, MemberAddress, MemberServer, MemberState } from '../../src/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
+import type { ServerSession } from '@holdfast/mariadb';
 import type { Random } from '@holdfast/testing/random';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
-import { SimulatedNews } from './simulated-news.ts';
+import { SimulatedRouting } from './simulated-routing.ts';
 import type { SqlServer } from './simulated-sql-proxy.ts';
 import { SimulatedSession } from './simulated-session.ts';
 import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
@@ -40,7 +40,7 @@ export class SimulatedAgent {
   process = new SimulatedProcess();
   data = new SimulatedData();
   server: SimulatedMariadb | undefined;
-  news: SimulatedNews | undefined;
+  routing: SimulatedRouting | undefined;
   #member: MemberView | undefined;
   #keeper: LeaseKeeper | undefined;
   #proxies: ProxyRoutes | undefined;
@@ -77,25 +77,28 @@ export class SimulatedAgent {
       const proxies = new ProxyRoutes(() => time.now - started);
       this.#proxies = proxies;
       this.#member = this.launch(proxies);
-      this.news?.start();
+      this.routing?.start();
     });
   }
 
   protected launch(proxies: ProxyRoutes): MemberView {
     const keeper = this.newKeeper({ topology: 'replication', restore: 0 });
-    const news = this.newNews(
+    const routing = this.newRouting(
       () => member,
       () => keeper,
     );
-    const member: ClusterMember = this.newReplicationMember({ ...this.dependencies(proxies, news), keeper });
+    const member: ClusterMember = this.newReplicationMember({
+      ...this.dependencies(proxies, routing),
+      keeper,
+    });
     void member.run(new AbortController().signal);
     return member;
   }
 
-  protected newNews(member: () => ClusterMember, keeper: () => LeaseKeeper): SimulatedNews {
+  protected newRouting(member: () => ClusterMember, keeper: () => LeaseKeeper): SimulatedRouting {
     const { time } = this.#about;
     const { process, address } = this;
-    this.news = new SimulatedNews({
+    this.routing = new SimulatedRouting({
       time,
       process,
       self: address.id,
@@ -103,14 +106,14 @@ export class SimulatedAgent {
       keeper,
       server: () => this.sqlServer,
     });
-    return this.news;
+    return this.routing;
   }
 
   /** Kills the agent, and with it its server. */
   kill(): void {
     this.process.isAlive = false;
     this.server?.kill();
-    this.news?.onExit(this.#about.random.next() < 0.7);
+    this.routing?.onExit(this.#about.random.next() < 0.7);
   }
 
   /** A relay log is not synced, so a crash of the host loses it, and what a relaxed server has not flushed. */
@@ -156,7 +159,10 @@ export class SimulatedAgent {
     });
   }
 
-  protected dependencies(proxies: ProxyRoutes, { feed }: SimulatedNews): Omit<MemberDependencies, 'keeper'> {
+  protected dependencies(
+    proxies: ProxyRoutes,
+    { feed }: SimulatedRouting,
+  ): Omit<MemberDependencies, 'keeper'> {
     const { time, agents, isOneMachine, isReached, say } = this.#about;
     const { process } = this;
     const others = agents.filter((agent) => agent !== this);

@@ -2,9 +2,9 @@
  * Clients of the write address, behind a proxy that health-checks the agents as HAProxy does, and behind an SQL proxy. They verify
  * what they observe.
  */
-import type { Role } from '@holdfast/sql-proxy/routing';
 import { checkTimeout, FALL } from '../../src/cluster/proxy-config.ts';
 import { DEFAULT_TIMEOUT } from '../../src/cluster/timeouts.ts';
+import type { Role } from '@holdfast/sql-proxy/agent';
 import type { Random } from '@holdfast/testing/random';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';

@@ -2,7 +2,7 @@
  * A simulated Galera cluster, in which data is just a sequence number. A write is acknowledged once the writer has it on its disk and
  * the others have received it. They apply it later, and flush it later still.
  */
-import type { ServerRow } from '@holdfast/mariadb/server';
+import type { ServerRow } from '@holdfast/mariadb';
 import type { VirtualTime } from '@holdfast/testing/virtual-time';
 import type { Random } from '@holdfast/testing/random';
 

@@ -46,7 +46,7 @@ export class SimulatedLease {
           return { isDone, lease: this.lease };
         }, signal);
       },
-      news: () =>
+      untilChanged: () =>
         new Promise((resolve) => {
           this.#time.after(NEWS, () => resolve());
           // The timer must belong to the waiting process, so that a frozen one gets no news.

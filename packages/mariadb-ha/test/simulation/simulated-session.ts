@@ -1,7 +1,7 @@
 /** A simulated server's responses to a member's SQL. An unknown statement is a bug in the test. */
-import type { ServerRow } from '@holdfast/mariadb/server';
 import { positionOf } from './simulated-data.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
+import type { ServerRow } from '@holdfast/mariadb';
 import type { VirtualTime } from '@holdfast/testing/virtual-time';
 
 type Answer = (rows: readonly ServerRow[]) => void;

@@ -2,14 +2,15 @@
  * An SQL proxy with the real routing. Its sessions follow their verdicts as those of session.ts do, without the protocol. They always
  * reach the servers, so only the fence keeps them from a deposed primary.
  */
-import { Routes, type Role } from '@holdfast/sql-proxy/routing';
+import { Routes } from '@holdfast/sql-proxy';
+import type { Role } from '@holdfast/sql-proxy/agent';
 import { isOneOfSeveral, type Route, type Verdict } from '@holdfast/sql-proxy/testing';
 import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 import type { Random } from '@holdfast/testing/random';
 import { GaleraNode } from './simulated-galera.ts';
 import type { SimulatedLease } from './simulated-lease.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
-import { NewsCall, type SimulatedNews } from './simulated-news.ts';
+import { UpdatesCall, type SimulatedRouting } from './simulated-routing.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -35,7 +36,7 @@ export type Statement = (server: SqlServer, done: () => void) => void;
 
 export interface ProxiedAgent {
   readonly address: { readonly id: string; readonly host: string };
-  readonly news: SimulatedNews | undefined;
+  readonly routing: SimulatedRouting | undefined;
   readonly sqlServer: SqlServer | undefined;
 }
 
@@ -66,7 +67,7 @@ export class SimulatedSqlProxy {
   readonly wrong: string[] = [];
   /** What an application would have noticed: connections that were cut, and statements for a read-only primary. */
   readonly errors: string[] = [];
-  /** The agents whose news is held up, and those that get no reports either. */
+  /** The agents whose updates are held up, and those that get no reports either. */
   readonly unheard = new Set<ProxiedAgent>();
   readonly unreached = new Set<ProxiedAgent>();
   /** While this is set, no transaction ends. */
@@ -122,8 +123,8 @@ export class SimulatedSqlProxy {
     time.after(lasts, () => this.heal(), time.world);
   }
 
-  dropCalls({ news }: ProxiedAgent): void {
-    for (const call of news?.calls ?? []) this.#context.time.after(0, () => call.drop(), news?.process);
+  dropCalls({ routing }: ProxiedAgent): void {
+    for (const call of routing?.calls ?? []) this.#context.time.after(0, () => call.drop(), routing?.process);
   }
 
   heal(): void {
@@ -134,13 +135,13 @@ export class SimulatedSqlProxy {
 
   #call(
     agent: ProxiedAgent,
-    ...[reports, signal]: Parameters<SimulatedNews['feed']['follow']>
-  ): NewsCall['news'] {
+    ...[reports, signal]: Parameters<SimulatedRouting['feed']['follow']>
+  ): UpdatesCall['updates'] {
     const { time, random } = this.#context;
     const isCut = (direction: string): boolean =>
-      (direction === 'news' ? this.unheard : this.unreached).has(agent);
+      (direction === 'updates' ? this.unheard : this.unreached).has(agent);
     const path = { time, proxy: this.process, latency: () => 1 + 4 * random.next(), isCut };
-    return new NewsCall(path, agent.news, reports, signal).news;
+    return new UpdatesCall(path, agent.routing, reports, signal).updates;
   }
 
   #agentAt(host: string): ProxiedAgent {
@@ -177,12 +178,12 @@ export class SimulatedSqlProxy {
   /** A session on a replica or a co-writer also waits out one failover timeout of that agent's silence. */
   #checkWait(session: Session): void {
     const { role, link } = session;
-    const primaries = this.#context.agents.filter(({ news }) => news?.acceptsWrites === true);
+    const primaries = this.#context.agents.filter(({ routing }) => routing?.acceptsWrites === true);
     const isHealthy =
       primaries.length === 1 &&
-      primaries.every((one) => one.news?.isServing === true && !this.unheard.has(one));
+      primaries.every((one) => one.routing?.isServing === true && !this.unheard.has(one));
     const patience =
-      link !== undefined && isOneOfSeveral(link.route, role) ? (link.route.news?.timeout ?? 0) : 0;
+      link !== undefined && isOneOfSeveral(link.route, role) ? (link.route.update?.timeout ?? 0) : 0;
     session.stalled = isHealthy ? session.stalled + TIMING.waiting : 0;
     if (session.stalled > TIMING.longestWait + patience)
       this.wrong.push(
@@ -274,7 +275,7 @@ export class SimulatedSqlProxy {
     const named = agents.find(({ address }) => address.id === store.lease.primary);
     if (server.isReadOnly) this.errors.push(`a statement went to ${agent.address.id}, which is read-only`);
     if (server instanceof GaleraNode && !server.isPart) return;
-    if (named !== agent && named?.news?.acceptsWrites === true)
+    if (named !== agent && named?.routing?.acceptsWrites === true)
       this.wrong.push(`a statement went to ${agent.address.id} after ${named.address.id} had replaced it`);
   }
 }

@@ -270,7 +270,7 @@ class Simulation {
     await this.#pass(3_000);
   }
 
-  /** The primary is cut off and replaced. Its last grant reaches the SQL proxy only then, and before any other news. */
+  /** The primary is cut off and replaced. Its last write lease reaches the SQL proxy only then, and before any other update. */
   async failOverUnheard(): Promise<void> {
     const { primary, standby, third } = this.#roles();
     const store = this.#lease;
@@ -318,7 +318,7 @@ class Simulation {
     // The primary is fenced, and nobody can take over.
     this.#cut.add(pairOf(primary.number, standby.number));
     for (const number of MEMBERS) store.unreached.add(number);
-    await this.#reach(() => primary.news?.acceptsWrites === false);
+    await this.#reach(() => primary.routing?.acceptsWrites === false);
     await this.#pass(200);
     store.unreached.clear();
     this.#cut.clear();

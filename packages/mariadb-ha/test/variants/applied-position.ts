@@ -1,5 +1,5 @@
 /** A broken agent: it takes over without applying its relay log, which holds acknowledged writes. */
-import { ServerSession } from '@holdfast/mariadb/server';
+import { ServerSession } from '@holdfast/mariadb';
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- it is what is replaced

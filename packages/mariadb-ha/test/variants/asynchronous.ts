@@ -1,5 +1,5 @@
 /** A broken agent: writes are acknowledged before any other server has them. */
-import { ServerSession } from '@holdfast/mariadb/server';
+import { ServerSession } from '@holdfast/mariadb';
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced

@@ -3,7 +3,7 @@
  * while it still acknowledges that primary's writes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { ServerSession } from '@holdfast/mariadb/server';
+import { ServerSession } from '@holdfast/mariadb';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 
 /** The time from applying the relay log to accepting writes, in ms. */

@@ -143,7 +143,7 @@ function rowWaits(processes: readonly Process[], locks: readonly RowLock[]): (wa
   return ({ locking }) => (locking?.requested ? waits.get(placeOf(locking.requested)) : undefined);
 }
 
-/** Every connection may wait, so what is the same for all of them is worked out once. */
+/** Returns a function that finds what one connection waits for. The work that all connections share is done only once. */
 function metadataWaits(
   processes: readonly Shaped[],
   locks: readonly MetadataLock[],
@@ -194,7 +194,7 @@ function tableWaits(processes: readonly Shaped[], locks: readonly MetadataLock[]
     const stops = READS.test(waiter.shape) ? STOPS_READS : STOPS_WRITES;
     const holders = CHANGES_TABLE.test(waiter.shape) ? held : held.filter(({ mode }) => stops.test(mode));
     if (holders.length > 0) return waitFor(lock(holders.map(({ name }) => name)), holders);
-    // A request that waits keeps later ones out. A view or a trigger hides the table, so then each such request is named.
+    // A waiting schema change blocks later requests. If a view or trigger hides which table is meant, all waiting ones are named.
     const queued = changes.filter(({ id }) => id !== waiter.id);
     const ahead = queued.filter((one) => !one.tables.isDisjointFrom(tables));
     const first = ahead.length > 0 ? ahead : queued;
@@ -202,7 +202,7 @@ function tableWaits(processes: readonly Shaped[], locks: readonly MetadataLock[]
   };
 }
 
-/** Values are left out, because a text in a row is no table. */
+/** Returns the words that may be tables' names. String literals are left out. */
 function namesIn(sql: string): string[] {
   const shape = statementShape(sql, { hasEscapes: true, hasAnsiQuotes: true });
   return [...shape.matchAll(/`([^`]+)`|"([^"]+)"|[\p{L}\d_$]+/gu)].map(

@@ -9,7 +9,7 @@ import { sleep } from '@holdfast/base';
 import { migratorUser } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { closeConnection } from '../close-connection.ts';
-import { databaseUse, type ProcessListEntry, type DatabaseUse, type ServerCounters } from './database-use.ts';
+import { databaseUse, type DatabaseUse, type ProcessListEntry, type ServerCounters } from './database-use.ts';
 
 /**
  * The pauses between samples, in ms, used in rotation. InnoDB refreshes its transaction list only after 100 ms without
@@ -107,7 +107,8 @@ export class DatabaseWatch {
 
   /** Returns undefined if the server does not respond. The next query reconnects. */
   async #query<Row>(sql: string, values: unknown[] = []): Promise<Row[] | undefined> {
-    const connecting = (this.#sql ??= connected(this.#server));
+    this.#sql ??= connected(this.#server);
+    const connecting = this.#sql;
     try {
       const [rows] = await (
         await connecting

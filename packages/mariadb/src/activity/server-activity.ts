@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pollUntil, UserError } from '@holdfast/base';
 import type { Account } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
-import { ServerSession, type ServerRow } from '../server/server-session.ts';
+import { ServerSession, type ServerRow } from '../server-session.ts';
 import {
   connectionsOf,
   ownerOf,

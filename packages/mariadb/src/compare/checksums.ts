@@ -1,6 +1,6 @@
-/** Checksums ranges of rows inside the server, so memory does not grow with a table. The caller sees to it that servers are at one position. */
-import { quotedName } from '../accounts.ts';
-import { qualifiedName, type ComparedTable } from './compared-table.ts';
+/** Checksums ranges of rows inside the server, so memory does not grow with a table. The caller ensures that the servers are at the same position. */
+import { qualifiedName, quotedName } from '../sql/quote.ts';
+import type { ComparedTable } from './compared-table.ts';
 import { rangeCondition, type Key, type KeyRange } from './key-range.ts';
 import type { Queryable } from './read-objects.ts';
 

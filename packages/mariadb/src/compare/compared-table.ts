@@ -1,10 +1,5 @@
 /** Decides from a table's columns and indexes how its rows are checksummed, and by which key they are cut into ranges. Pure. */
-import { quotedName } from '../accounts.ts';
-
-export interface TableName {
-  readonly schema: string;
-  readonly name: string;
-}
+import { quotedName, type TableName } from '../sql/quote.ts';
 
 export interface Column {
   readonly name: string;
@@ -90,10 +85,6 @@ export function withPeriod({ kind }: ListedTable, columns: readonly Column[]): C
 
 export function isNumber({ type }: Column): boolean {
   return NUMBERS.has(type);
-}
-
-export function qualifiedName({ schema, name }: TableName): string {
-  return `${quotedName(schema)}.${quotedName(name)}`;
 }
 
 /** A virtual column may call any function, and a period of type BIGINT holds each server's own transaction ids. */

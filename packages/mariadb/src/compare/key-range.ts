@@ -1,6 +1,6 @@
 /** Ranges of a table's key, as SQL and as text for users. Pure. */
 import { OperationError } from '@holdfast/base';
-import { quotedName } from '../accounts.ts';
+import { quotedName } from '../sql/quote.ts';
 import { isNumber, type Column } from './compared-table.ts';
 
 /** The text of each key column in its own character set, as hexadecimal digits. */

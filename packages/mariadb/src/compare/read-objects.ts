@@ -1,17 +1,16 @@
 /** Reads what there is to compare on a server: its schemas, their tables, and the digests of all definitions. */
 import { sha256 } from '@holdfast/base';
-import { hexText } from '../accounts.ts';
-import type { ServerRow } from '../server/server-session.ts';
+import { hexText, qualifiedName } from '../sql/quote.ts';
+import type { ServerRow } from '../server-session.ts';
 import {
   comparedTable,
-  qualifiedName,
   type Column,
   type ComparedTable,
   type ListedTable,
   type UniqueIndex,
 } from './compared-table.ts';
-import { DATABASE_QUERY, eventQuery, ROUTINE_QUERIES, TRIGGER_QUERY, VIEW_QUERY } from './object-queries.ts';
 import { stableDefinition } from './stable-definition.ts';
+import { objectQueries } from './object-queries.ts';
 
 /** A session that has run `COMPARING_SESSION`. */
 export interface Queryable {
@@ -24,12 +23,13 @@ const KINDS: Readonly<Record<string, ListedTable['kind']>> = {
   SEQUENCE: 'sequence',
 };
 /** An event's status is left out, because only the primary has its events enabled. */
+const QUERIES = objectQueries("CONCAT_WS(' ', EXECUTE_AT, STARTS, ENDS) AS TIMES");
 const OBJECT_QUERIES = [
-  DATABASE_QUERY,
-  VIEW_QUERY,
-  TRIGGER_QUERY,
-  ...ROUTINE_QUERIES,
-  eventQuery("CONCAT_WS(' ', EXECUTE_AT, STARTS, ENDS) AS TIMES"),
+  QUERIES.database,
+  QUERIES.views,
+  QUERIES.triggers,
+  ...QUERIES.routines,
+  QUERIES.events,
 ];
 
 /** Returns the tables and sequences, sorted by name. */

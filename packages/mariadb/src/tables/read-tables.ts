@@ -1,5 +1,5 @@
 /** Reads the engine and the key of each table from a server. */
-import { hexText } from '../accounts.ts';
+import { hexText } from '../sql/quote.ts';
 import type { TableFacts } from './table-safety.ts';
 
 /**

@@ -3,7 +3,7 @@
  * before a topology change and the agents all decide by this module. Pure.
  */
 import type { SeveralServers } from '../several-servers.ts';
-import { quotedName } from '../accounts.ts';
+import { quotedName } from '../sql/quote.ts';
 
 export interface TableFacts {
   readonly name: string;

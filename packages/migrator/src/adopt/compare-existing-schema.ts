@@ -118,7 +118,10 @@ function milestonesOf({ files }: MigrationSet): Milestone[] {
   let count = 0;
   return files
     .filter(({ kind }) => kind === 'versioned')
-    .map(({ version, statements }) => ({ version, count: (count += statements.length) }));
+    .map(({ version, statements }) => {
+      count += statements.length;
+      return { version, count };
+    });
 }
 
 function makerOf(objects: readonly string[], live: Schema): string | undefined {

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { othersTable, ownTables } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 import { lacksTable } from '../journal/journal-table.ts';

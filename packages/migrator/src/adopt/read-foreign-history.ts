@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { UserError } from '@holdfast/base';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { MigrationSet } from '../files/migration-set.ts';
 import { flywayChecksum } from './flyway-checksum.ts';
 import { foreignTables, type FlywayRow, type ForeignHistory, type ForeignTool } from './foreign-history.ts';

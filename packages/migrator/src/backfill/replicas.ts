@@ -67,7 +67,8 @@ async function positionOf(primary: Connection): Promise<string> {
 
 async function obstacleAt(replica: Replica, position: string): Promise<string | undefined> {
   try {
-    const connection = (replica.connection ??= await connectTo(replica.url));
+    replica.connection ??= await connectTo(replica.url);
+    const connection = replica.connection;
     const [[found]] = await connection.query<RowDataPacket[]>('SELECT MASTER_GTID_WAIT(?, ?) AS missed', [
       position,
       waitSeconds,

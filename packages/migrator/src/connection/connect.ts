@@ -43,8 +43,10 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Databa
   signal?.throwIfAborted();
   // We create the socket ourselves, because the driver's way of closing it waits for the other side.
   let socket: Socket | undefined;
-  const stream = (): Socket =>
-    (socket = openSocket({ host, port, keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true }));
+  const stream = (): Socket => {
+    socket = openSocket({ host, port, keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true });
+    return socket;
+  };
   const cut = (): void => void socket?.destroy();
   signal?.addEventListener('abort', cut, { once: true });
   try {

@@ -1,7 +1,8 @@
 /** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
 import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
 import { listed, printable } from '@holdfast/base/text';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { itemTable, journalTable, ledgerTables, ownTables } from '@holdfast/mariadb/tables';
 import { findForeignTables } from '../adopt/read-foreign-history.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';

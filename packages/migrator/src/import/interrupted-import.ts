@@ -1,7 +1,7 @@
 /** Keeps migrations and dumps away from a database that an import was changing when it was killed. */
 import type { RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '@holdfast/base';
-import { importSchemas } from '@holdfast/mariadb';
+import { importSchemas } from '@holdfast/mariadb/accounts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 
 /** Exists in one of the import's schemas during the switch, or in the database itself during an import in place. */

@@ -1,7 +1,8 @@
 /** Runs a dump's statements in the current database. The next statement is prepared while the server runs the last. */
 import { abortable, messageOf, OperationError } from '@holdfast/base';
 import { printable } from '@holdfast/base/text';
-import { errorNumber, isFatal, quotedName } from '@holdfast/mariadb';
+import { errorNumber, isFatal } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';
 import { DumpProblem } from './dump-problem.ts';

@@ -1,5 +1,5 @@
 /** The changes that make another server's definitions work here. They match words, so they never touch a string's content. Pure. */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { nearestCollation } from './mysql/collations.ts';
 import { replacing, shapeBefore, shapeOf, type Edit, type Word } from './sql-words.ts';
 
@@ -32,7 +32,11 @@ export function collationEdits(
 export function innodbEdits(words: readonly Word[]): Edit[] {
   const options = words.slice(words.findIndex(({ key }) => key === '(') + 1);
   let depth = options.length === words.length ? 0 : 1;
-  const outside = options.filter(({ key }) => (depth += Number(key === '(') - Number(key === ')')) === 0);
+  const outside = options.filter(({ key }) => {
+    if (key === '(') depth += 1;
+    if (key === ')') depth -= 1;
+    return depth === 0;
+  });
   const engine = outside.find(
     ({ value }, index) =>
       /^(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)$/i.test(value) &&

@@ -1,4 +1,4 @@
-import { grantedDatabase, importSchemas } from '@holdfast/mariadb';
+import { grantedDatabase, importSchemas } from '@holdfast/mariadb/accounts';
 
 /** Completes a sentence about something that an account on an external server lacks the privileges for. */
 export function stagingAdvice(database: string): string {

@@ -3,7 +3,8 @@
  * collation. SQL and names are byte strings.
  */
 import { UserError } from '@holdfast/base';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { OWN_SETTINGS, type ByteRow, type ByteSession } from './byte-session.ts';
 import { literal, toText } from './byte-string.ts';
 import { definerWords } from './rewrites.ts';

@@ -3,7 +3,9 @@
  * out and the new ones in. All other objects have to be dropped and created around it. So a plan with both sets of objects
  * is stored first, in a table that the same RENAME moves. After any failure, its place says which set belongs to the tables.
  */
-import { importSchemas, quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { importSchemas } from '@holdfast/mariadb/accounts';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { ledgerTables, sequencerTable } from '@holdfast/mariadb/tables';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { literal, toBytes } from './byte-string.ts';

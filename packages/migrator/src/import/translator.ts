@@ -1,7 +1,6 @@
 /** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
 import { printable } from '@holdfast/base/text';
-import { quotedName } from '@holdfast/mariadb';
-import { tokenAt, type Escapes } from '@holdfast/mariadb/sql';
+import { quotedName, tokenAt, type Escapes } from '@holdfast/mariadb/sql';
 import { leaseTable, ledgerTables, sequencerTable } from '@holdfast/mariadb/tables';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
@@ -147,7 +146,10 @@ export class Translator {
         line,
       );
     if (verb === 'SET') return this.#setting(parsed);
-    if (verb === 'USE') return void (this.#databases.current = parsed.name);
+    if (verb === 'USE') {
+      this.#databases.current = parsed.name;
+      return;
+    }
     if (type === 'DATABASE' || type === 'SCHEMA') return this.#databaseDefaults(parsed);
     return this.#content(parsed);
   }

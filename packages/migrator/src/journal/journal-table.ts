@@ -4,7 +4,8 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { errorNumber, quotedName } from '@holdfast/mariadb';
+import { errorNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { journalTable } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { journalTable } from '@holdfast/mariadb/tables';
 import { lacksColumn, lacksTable } from './journal-table.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { brokenViews, missing } from '../schema/broken-views.ts';
 import type { Schema } from '../schema/fingerprint.ts';
 import type { MigrationStep } from '../shadow/dry-run.ts';

@@ -1,7 +1,7 @@
 /** Runs one migration statement on the shadow, and finds what it blocks and which sequences it restarts. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { alteredTable } from '../sql/altered-table.ts';
 import { readSchema, type Schema } from '../schema/fingerprint.ts';
 import { describeLocked, lockedRows } from '../run/locked-rows.ts';

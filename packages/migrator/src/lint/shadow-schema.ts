@@ -2,7 +2,8 @@
 
 import type { Connection } from 'mysql2/promise';
 import { OperationError, UserError } from '@holdfast/base';
-import { isFatal, quotedName } from '@holdfast/mariadb';
+import { isFatal } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { reasonOf, restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
 import { readSchema } from '../schema/fingerprint.ts';
 import { schemaDifference } from '../schema/schema-difference.ts';

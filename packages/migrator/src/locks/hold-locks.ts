@@ -4,7 +4,7 @@
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { syncTablePrivileges } from '@holdfast/mariadb';
+import { syncTablePrivileges } from '@holdfast/mariadb/accounts';
 import { connect, disconnect, type DatabaseTarget } from '../connection/connect.ts';
 import { leaseHolder, leaseLifeMs, prepareLease, takeLease, type HeldLease } from './lease.ts';
 import { takeLock } from './server-lock.ts';

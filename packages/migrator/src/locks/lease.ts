@@ -13,7 +13,8 @@
 import { hostname } from 'node:os';
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import { OperationError, sleep, sleepOrThrow } from '@holdfast/base';
-import { errorNumber, quotedName } from '@holdfast/mariadb';
+import { errorNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { leaseTable } from '@holdfast/mariadb/tables';
 import { changeOwnTable } from '../connection/change-own-table.ts';
 import { writeAtOnce, type JournalWrite } from '../journal/combined-writes.ts';
@@ -105,7 +106,7 @@ export class HeldLease {
 
   /**
    * Renews the lease.
-   * @throws LeaseLost
+   * @throws MigrationLeaseLost
    */
   async renew(connection: Connection): Promise<void> {
     await writeAtOnce(connection, [this.renewal()]);
@@ -206,7 +207,7 @@ class ExpiryTimer {
   }
 
   /**
-   * Takes the current row.
+   * Notes the lease's current row.
    * @returns whether the lease has expired
    */
   hasExpired(row: LeaseRow): boolean {

@@ -13,7 +13,7 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { errorNumber, isFatal } from '@holdfast/mariadb';
-import { compareSeries } from '@holdfast/mariadb/server';
+import { compareSeries } from '@holdfast/mariadb/installation';
 import {
   asAlterTable,
   asksForLock,

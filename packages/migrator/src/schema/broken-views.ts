@@ -1,7 +1,8 @@
 /** Finds views that refer to objects which no longer exist. The server changes a view's tables without any warning. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { reasonOf } from '../connection/connect.ts';
 
 /** Errors for an unknown column, table or routine, for a view that lacks one of them, and for a missing definer. */

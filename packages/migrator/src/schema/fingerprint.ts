@@ -9,32 +9,20 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { sha256 } from '@holdfast/base';
-import { quotedName } from '@holdfast/mariadb';
-import {
-  DATABASE_QUERY,
-  eventQuery,
-  inPlainMode,
-  ROUTINE_QUERIES,
-  stableDefinition,
-  TRIGGER_QUERY,
-  VIEW_QUERY,
-} from '@holdfast/mariadb/compare';
+import { objectQueries, stableDefinition } from '@holdfast/mariadb/compare';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { ownTables } from '@holdfast/mariadb/tables';
 import { readMigrators, userOf } from '../journal/migrators.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
+import { inPlainMode } from '../sql/plain-output.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;
 
 /** The server disables an event when it expires, so that change is left out. */
 const EVENT_STATUS = "IF(EVENT_TYPE = 'ONE TIME' OR ENDS IS NOT NULL, NULL, STATUS) AS STATUS";
-const objectQueries = [
-  VIEW_QUERY,
-  ...ROUTINE_QUERIES,
-  TRIGGER_QUERY,
-  eventQuery(EVENT_STATUS),
-  DATABASE_QUERY,
-];
+const QUERIES = objectQueries(EVENT_STATUS);
+const ALL_QUERIES = [QUERIES.views, ...QUERIES.routines, QUERIES.triggers, QUERIES.events, QUERIES.database];
 
 /** Replaces the definer of objects that were created by this account or by an earlier migrator of the database. */
 const ownAccount = '(the migrator)';
@@ -64,7 +52,7 @@ export async function readSchema(
   await readObjects(
     connection,
     schema,
-    objectQueries.map((sql) => ({ sql, values: [database] })),
+    ALL_QUERIES.map((sql) => ({ sql, values: [database] })),
     { ...place, found: (await tables(connection, database)).found },
   );
   return schema;
@@ -94,7 +82,7 @@ export async function readTouched(
   if (touched.kind === 'routines') {
     for (const object of known.keys())
       if (/^(?:procedure|function|parameter) /.test(object)) schema.delete(object);
-    const queries = ROUTINE_QUERIES.map((sql) => ({ sql, values: [database] }));
+    const queries = QUERIES.routines.map((sql) => ({ sql, values: [database] }));
     await readObjects(connection, schema, queries, { database, migrators, found: [] });
     return schema;
   }
@@ -106,9 +94,9 @@ export async function readTouched(
   const { found, views } = await tables(connection, database, [...names]);
   const triggered = touched.addsTrigger || triggers.length > 0 ? found : [];
   const queries = [
-    ...views.map((name) => ({ sql: `${VIEW_QUERY} AND TABLE_NAME = ?`, values: [database, name] })),
+    ...views.map((name) => ({ sql: `${QUERIES.views} AND TABLE_NAME = ?`, values: [database, name] })),
     ...triggered.map(({ name }) => ({
-      sql: `${TRIGGER_QUERY} AND EVENT_OBJECT_TABLE = ?`,
+      sql: `${QUERIES.triggers} AND EVENT_OBJECT_TABLE = ?`,
       values: [database, name],
     })),
   ];

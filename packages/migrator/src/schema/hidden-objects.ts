@@ -4,8 +4,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { inPlainMode } from '@holdfast/mariadb/compare';
 import type { ObjectDifference } from './schema-difference.ts';
+import { inPlainMode } from '../sql/plain-output.ts';
 
 /** Returns the rows of SHOW GRANTS. */
 export async function readGrants(connection: Connection): Promise<string[]> {

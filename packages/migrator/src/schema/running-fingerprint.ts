@@ -19,7 +19,8 @@ export class RunningFingerprint {
   }
 
   get value(): string {
-    return (this.#value ??= sha256(`[${this.#entries.join(',')}]`));
+    this.#value ??= sha256(`[${this.#entries.join(',')}]`);
+    return this.#value;
   }
 
   apply(changes: SchemaChange): void {

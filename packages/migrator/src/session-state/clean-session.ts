@@ -5,7 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '@holdfast/base';
-import { lockName, quotedName } from '@holdfast/mariadb';
+import { lockName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import {
   readSession,
   restoreSession,

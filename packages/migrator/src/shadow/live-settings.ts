@@ -1,7 +1,7 @@
 /** Reads the live server's settings that affect a statement's outcome, so that the shadow can use the same ones. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { readMigrators, userOf } from '../journal/migrators.ts';
 import { readNonDefault, type Variables } from '../connection/server-variables.ts';
 import { namesTimeZones, readTimeZone } from './live-time-zone.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { sha256 } from '@holdfast/base';
 import { findProgram } from '@holdfast/base/processes';
-import { pathForVersion } from '@holdfast/mariadb/server';
+import { pathForVersion } from '@holdfast/mariadb/installation';
 import type { SqlSessionSettings } from '../connection/connect.ts';
 import type { Statement } from '../files/migration-set.ts';
 import type { ClockTimes } from './clock-times.ts';

@@ -4,11 +4,12 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber, quotedName, refusalNumber } from '@holdfast/mariadb';
-import { inPlainMode, PLAIN_MODE } from '@holdfast/mariadb/compare';
+import { errorNumber, refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { ownTables } from '@holdfast/mariadb/tables';
 import { reasonOf } from '../connection/connect.ts';
 import { privilegeToShow } from '../schema/hidden-objects.ts';
+import { inPlainMode, PLAIN_MODE } from '../sql/plain-output.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {

@@ -12,7 +12,7 @@ import { errorCode, OperationError, sleep, sleepOrThrow } from '@holdfast/base';
 import { readRange } from '@holdfast/base/files';
 import { identify, requireProgram } from '@holdfast/base/processes';
 import { isAccepted } from '@holdfast/mariadb';
-import { offsetChanges, pathForVersion, timeZoneTables } from '@holdfast/mariadb/server';
+import { offsetChanges, pathForVersion, timeZoneTables } from '@holdfast/mariadb/installation';
 import { keepAlive } from '../connection/keep-alive.ts';
 import { textLiteral } from '../lint/replay/execute-text.ts';
 import type { LiveSettings } from './live-settings.ts';

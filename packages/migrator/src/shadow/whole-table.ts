@@ -1,7 +1,8 @@
 /** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
-import { isAccepted, quotedName } from '@holdfast/mariadb';
+import { isAccepted } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { Backfill } from '../files/migration-set.ts';
 
 /** Sets the chunk variables to the table's first and last key. */

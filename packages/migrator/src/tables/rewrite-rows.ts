@@ -1,7 +1,7 @@
 /** Sends a table's rows from the primary to the other servers, as row events. An interruption at any point loses no row. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { copyTable } from '@holdfast/mariadb/tables';
 
 /** The rows must be restored exactly, including an id of 0 or a zero date. */

@@ -6,8 +6,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber, quotedName } from '@holdfast/mariadb';
+import { errorNumber } from '@holdfast/mariadb';
 import type { ServerDependence } from '@holdfast/mariadb/compare';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { MigrationFailure } from '../migration-failure.ts';
 import type { MigrationContext, StatementTask } from '../run/run-statement.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';

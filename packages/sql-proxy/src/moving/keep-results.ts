@@ -52,8 +52,10 @@ export function requestStatus({ server, allowsMultiStatements }: Placement): Pro
 export async function restoreResults(placement: Placement, which: 'all' | 'rowCount' = 'all'): Promise<void> {
   const { server, state } = placement;
   const { results, nextTransaction } = state;
-  if (which === 'rowCount' && results.rowCount <= 0)
-    return void (results.rowCount === 0 && (await server.query('DO 0')));
+  if (which === 'rowCount' && results.rowCount <= 0) {
+    if (results.rowCount === 0) await server.query('DO 0');
+    return;
+  }
   const settings = which === 'all' ? nextTransaction.split(';').filter(Boolean) : [];
   const restoring = [...settings, unlimited(results.restoreSql(which))];
   // The end of a `SET STATEMENT` is reported with a later response. Fetching that report would reset a row count.

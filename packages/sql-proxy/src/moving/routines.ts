@@ -1,5 +1,6 @@
 /** The procedures with which the SQL proxy asks a server what only the administrator may find out. They change nothing. */
-import { adminUser, hexText, quotedName } from '@holdfast/mariadb';
+import { adminUser } from '@holdfast/mariadb/accounts';
+import { hexText, quotedName } from '@holdfast/mariadb/sql';
 import { READERS } from '../state/result-reads.ts';
 
 export const STORED_CODE = 'mysql.holdfast_stored_code';

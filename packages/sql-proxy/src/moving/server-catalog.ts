@@ -23,7 +23,7 @@ class Shared<T> {
   readonly #ask: (server: ServerConnection) => Promise<T>;
   readonly #answers = new WeakMap<
     Route,
-    { readonly answer: Promise<T>; readonly turn: unknown; until: number }
+    { readonly answer: Promise<T>; readonly revision: unknown; until: number }
   >();
 
   constructor(ask: (server: ServerConnection) => Promise<T>) {
@@ -35,9 +35,9 @@ class Shared<T> {
     const { route } = server;
     const last = this.#answers.get(route);
     // The connection that has asked may have been closed meanwhile.
-    if (last?.turn === route.news?.turn && last !== undefined && performance.now() < last.until)
+    if (last?.revision === route.update?.turn && last !== undefined && performance.now() < last.until)
       return last.answer.catch(() => this.#ask(server));
-    const next = { answer: this.#ask(server), turn: route.news?.turn, until: Infinity };
+    const next = { answer: this.#ask(server), revision: route.update?.turn, until: Infinity };
     this.#answers.set(route, next);
     next.answer.then(
       () => (next.until = performance.now() + MAX_AGE),

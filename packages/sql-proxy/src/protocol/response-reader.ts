@@ -91,7 +91,10 @@ export class ResponseReader {
       at = this.#read(bytes, at, receiver);
       this.#pass(bytes, at, receiver);
       if (this.#state === 'ended') this.#end(receiver);
-      else if (at < bytes.length) return void (this.#partial = Buffer.from(bytes.subarray(at)));
+      else if (at < bytes.length) {
+        this.#partial = Buffer.from(bytes.subarray(at));
+        return;
+      }
     }
   }
 
@@ -211,7 +214,10 @@ export class ResponseReader {
     const isEof = this.#hasEofPackets && payload[0] === MARKER.eof;
     const result = isEof ? this.#readEof(payload) : parseOk(payload);
     this.#state = (result.status & STATUS.moreResults) === 0 ? 'ended' : 'results';
-    if (isEof || (result.status & STATUS.stateChanged) === 0) return void receiver.onResult?.(result);
+    if (isEof || (result.status & STATUS.stateChanged) === 0) {
+      receiver.onResult?.(result);
+      return;
+    }
     const wanted = receiver.keepsAllTrackers === true ? 'all' : 'usual';
     const { report, forClient } = splitOk(payload, this.#keepsTracking ? wanted : 'none');
     receiver.onResult?.({ ...result, report });

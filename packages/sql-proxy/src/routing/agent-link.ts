@@ -1,8 +1,8 @@
-/** A proxy's side of the news: it follows one agent, and keeps that server's route up to date. */
+/** A proxy's side of the routing updates: it follows one agent, and keeps that server's route up to date. */
 import { PassThrough } from 'node:stream';
 import { sleep } from '@holdfast/base';
-import { isUsable } from './news-feed.ts';
-import type { News, NewsSource, Report } from './news.ts';
+import { isUsable } from './update-feed.ts';
+import type { RoutingUpdate, UpdateSource, Report } from './routing-update.ts';
 import { newRoute, type Route } from './route-table.ts';
 
 /** All values are in ms. */
@@ -14,15 +14,15 @@ const TIMING = {
   response: 5_000,
   /** A report is repeated this often while a request is open. A host that has lost the connection then resets it. */
   nudge: 400,
-  /** How long the news of a replica or a co-writer counts as confirmed. */
+  /** How long the update of a replica or a co-writer counts as confirmed. */
   confirmed: 1_000,
-  /** The least time between two requests, if the first one got no grant. */
+  /** The least time between two requests, if the first one got no write lease. */
   askAgain: 50,
 } as const;
 
 export interface AgentLinkOptions {
   readonly host: string;
-  readonly source: NewsSource;
+  readonly source: UpdateSource;
   readonly onChange: (link: AgentLink) => void;
   readonly onFailure: (link: AgentLink, error: unknown) => void;
   readonly clock: () => number;
@@ -48,21 +48,23 @@ export class AgentLink {
   }
 
   get awaitsReport(): boolean {
-    return this.isConnected && this.#reported.settled !== this.route.news?.turn;
+    return this.isConnected && this.#reported.settled !== this.route.update?.turn;
   }
 
-  /** Called for each statement. An idle proxy asks nothing, and a busy one asks before its grant has expired. */
+  /** Called for each statement. An idle proxy sends no requests, and a busy one renews its write lease before it expires. */
   renew(now: number): void {
     if (now < this.#renewAt) return;
-    if (this.#askedAt !== undefined)
-      return void (now - this.#askedAt > TIMING.response && this.#call?.over.abort());
+    if (this.#askedAt !== undefined) {
+      if (now - this.#askedAt > TIMING.response) this.#call?.over.abort();
+      return;
+    }
     this.route.askedAt ??= now;
     if (this.#call === undefined) return;
     this.#askedAt = now;
     this.#call.reports.write({ ...this.#reported, asks: true } satisfies Report);
   }
 
-  /** Called while a session waits. A single server's grant is long, and its agent may be gone without having closed the connection. */
+  /** Called while a session waits. A single server's write lease is long, and its agent may be gone without having closed the connection. */
   probe(now: number): void {
     if (now >= this.route.confirmedUntil) this.#renewAt = 0;
     this.renew(now);
@@ -71,9 +73,9 @@ export class AgentLink {
     this.#call?.reports.write(this.#reported);
   }
 
-  /** Tells the agent that the proxy has acted on its news. */
+  /** Tells the agent that the proxy has acted on its last update. */
   report(isSettled: boolean): void {
-    const seen = this.isConnected ? (this.route.news?.turn ?? 0) : 0;
+    const seen = this.isConnected ? (this.route.update?.turn ?? 0) : 0;
     const settled = isSettled ? seen : this.#reported.settled;
     if (seen === this.#reported.seen && settled === this.#reported.settled) return;
     this.#reported = { seen, settled };
@@ -83,7 +85,7 @@ export class AgentLink {
   close(): void {
     this.#end.abort();
     this.#call?.over.abort();
-    this.route.news = undefined;
+    this.route.update = undefined;
   }
 
   async #run(): Promise<void> {
@@ -106,22 +108,22 @@ export class AgentLink {
     const call = { reports: new PassThrough({ objectMode: true }), over: new AbortController() };
     this.#call = call;
     this.renew(this.#options.clock());
-    for await (const news of await this.#options.source.follow(call.reports, call.over.signal))
-      if (!this.#end.signal.aborted) this.#receive(news);
+    for await (const update of await this.#options.source.follow(call.reports, call.over.signal))
+      if (!this.#end.signal.aborted) this.#receive(update);
   }
 
-  #receive(news: News): void {
+  #receive(update: RoutingUpdate): void {
     const { route } = this;
     const now = this.#options.clock();
     const askedAt = this.#askedAt;
-    route.news = news;
+    route.update = update;
     route.retryAt = 0;
     this.isConnected = true;
-    // The agent counts on this as soon as the proxy has reported the turn.
-    if (!isUsable(news.primary)) route.grantedUntil = 0;
-    if (news.grant !== undefined && askedAt !== undefined) {
-      const lasts = news.primary === 'closed' ? TIMING.confirmed : news.grant;
-      if (isUsable(news.primary)) route.grantedUntil = askedAt + news.grant;
+    // Once the proxy has reported this revision, the agent relies on it sending no more statements.
+    if (!isUsable(update.primary)) route.leasedUntil = 0;
+    if (update.grant !== undefined && askedAt !== undefined) {
+      const lasts = update.primary === 'closed' ? TIMING.confirmed : update.grant;
+      if (isUsable(update.primary)) route.leasedUntil = askedAt + update.grant;
       route.confirmedUntil = askedAt + TIMING.confirmed;
       route.askedAt = undefined;
       this.#askedAt = undefined;
@@ -133,7 +135,7 @@ export class AgentLink {
     this.#options.onChange(this);
   }
 
-  /** The agent may have been restarted, and then knows nothing of its grants. */
+  /** The agent may have been restarted, and then knows nothing of the write leases that it gave out. */
   #disconnect(): void {
     this.#call?.over.abort();
     this.#call?.reports.destroy();
@@ -142,7 +144,7 @@ export class AgentLink {
     this.#renewAt = 0;
     this.isConnected = false;
     this.#reported = { seen: 0, settled: 0 };
-    this.route.grantedUntil = 0;
+    this.route.leasedUntil = 0;
     this.route.confirmedUntil = 0;
     this.route.askedAt ??= this.#options.clock();
   }

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { News } from './news.ts';
+import type { RoutingUpdate } from './routing-update.ts';
 import { choose, newRoute, verdictOf, type Route } from './route-table.ts';
 
 const NOW = 100_000;
 const TIMEOUT = 2_000;
-const FRESH = { grantedUntil: NOW + 1, confirmedUntil: NOW + 1 };
+const FRESH = { leasedUntil: NOW + 1, confirmedUntil: NOW + 1 };
 const SILENT = { askedAt: NOW - TIMEOUT };
 const REPLACED = { cut: 'its server has lost its role' };
 
-function route(run: string, news: Partial<News>, more: Partial<Route> = {}): Route {
+function route(run: string, update: Partial<RoutingUpdate>, more: Partial<Route> = {}): Route {
   const offer = { primary: 'closed', coWriter: 'closed', replica: 'closed', epoch: 5 } as const;
   return {
-    ...newRoute(run, { ...offer, run, turn: 1, port: 1, peers: [], timeout: TIMEOUT, ...news }),
+    ...newRoute(run, { ...offer, run, turn: 1, port: 1, peers: [], timeout: TIMEOUT, ...update }),
     ...more,
   };
 }
@@ -24,7 +24,7 @@ test('the primary gets statements only under a grant, and its sessions wait for 
   assert.deepEqual(verdicts(route('a', { primary: 'open' }, FRESH)), ['use']);
   assert.deepEqual(verdicts(route('a', { primary: 'draining' }, FRESH)), ['finish']);
   assert.deepEqual(verdicts(route('a', { primary: 'paused' }, FRESH)), ['wait']);
-  assert.deepEqual(verdicts(route('a', { primary: 'open' }, { ...FRESH, grantedUntil: NOW })), ['wait']);
+  assert.deepEqual(verdicts(route('a', { primary: 'open' }, { ...FRESH, leasedUntil: NOW })), ['wait']);
   assert.deepEqual(verdicts(route('a', { primary: 'open' }, { askedAt: 0 })), ['wait']);
   assert.deepEqual(verdicts(route('a', {}, FRESH)), [REPLACED]);
 });

@@ -1,18 +1,18 @@
 /**
- * Decides from the agents' news which server a session uses, and whether it may send a statement there now. Pure.
+ * Decides from the agents' updates which server a session uses, and whether it may send a statement there now. Pure.
  *
- * The fence: a statement goes to the primary only under a grant of its agent. Without one, sessions wait. They are cut only when another
+ * The fence: a statement goes to the primary only under a write lease from its agent. Without one, sessions wait. They are cut only when another
  * server has the role, so a slow agent costs time but no connection.
  */
-import { isUsable } from './news-feed.ts';
-import type { Access, News, Role } from './news.ts';
+import { isUsable } from './update-feed.ts';
+import type { Access, RoutingUpdate, Role } from './routing-update.ts';
 
 /** What the proxy knows about one server. */
 export interface Route {
   readonly host: string;
-  news: News | undefined;
+  update: RoutingUpdate | undefined;
   /** Until when the server may be used as the primary, and until when as a replica or a co-writer. */
-  grantedUntil: number;
+  leasedUntil: number;
   confirmedUntil: number;
   /** Since when the agent owes a response. */
   askedAt: number | undefined;
@@ -21,8 +21,8 @@ export interface Route {
   sessions: number;
 }
 
-export function newRoute(host: string, news?: News): Route {
-  return { host, news, grantedUntil: 0, confirmedUntil: 0, askedAt: undefined, retryAt: 0, sessions: 0 };
+export function newRoute(host: string, update?: RoutingUpdate): Route {
+  return { host, update, leasedUntil: 0, confirmedUntil: 0, askedAt: undefined, retryAt: 0, sessions: 0 };
 }
 
 export type Verdict =
@@ -41,14 +41,14 @@ const CUT = 3;
 const OWN_ACCESS = { writes: 'coWriter', reads: 'replica', primary: undefined } as const;
 
 export function verdictOf(routes: readonly Route[], route: Route, role: Role, now: number): Verdict {
-  const { news } = route;
-  if (news === undefined) return { cut: 'its server is no longer part of the database' };
+  const { update } = route;
+  if (update === undefined) return { cut: 'its server is no longer part of the database' };
   const key = OWN_ACCESS[role];
-  if (key !== undefined && news[key] !== 'closed')
-    return asSecondary(routes, route, { role, access: news[key] }, now);
+  if (key !== undefined && update[key] !== 'closed')
+    return asSecondary(routes, route, { role, access: update[key] }, now);
   const standing = standingOf(routes, route, now);
   if (standing === 'replaced') return { cut: 'its server has lost its role' };
-  const verdict = verdictFor(news.primary, standing === 'sole' && route.grantedUntil > now);
+  const verdict = verdictFor(update.primary, standing === 'sole' && route.leasedUntil > now);
   const hasBetter =
     verdict === 'use' && key !== undefined && routes.some((one) => takesSessions(one, key, now));
   return hasBetter ? 'improve' : verdict;
@@ -56,29 +56,29 @@ export function verdictOf(routes: readonly Route[], route: Route, role: Role, no
 
 /**
  * Compares a server's claim to be the primary with the others', because an agent that hangs or is cut off never withdraws its own. The
- * later epoch wins while its agent responds. A new database begins at a low epoch, so a grant also wins over an agent that is silent.
+ * later epoch wins while its agent responds. A new database begins at a low epoch, so a valid write lease also wins over an agent that is silent.
  */
 function standingOf(routes: readonly Route[], route: Route, now: number): 'sole' | 'contested' | 'replaced' {
-  const { news } = route;
-  if (news === undefined || news.primary === 'closed') return 'replaced';
+  const { update } = route;
+  if (update === undefined || update.primary === 'closed') return 'replaced';
   let isContested = false;
   for (const other of routes) {
-    const rival = rivalNews(other, news, now);
+    const rival = rivalUpdate(other, update, now);
     if (rival === undefined) continue;
-    if (rival.epoch > news.epoch || outlasts(other, route, now)) return 'replaced';
-    isContested ||= rival.epoch === news.epoch && isUsable(rival.primary);
+    if (rival.epoch > update.epoch || outlasts(other, route, now)) return 'replaced';
+    isContested ||= rival.epoch === update.epoch && isUsable(rival.primary);
   }
   return isContested ? 'contested' : 'sole';
 }
 
 function outlasts(other: Route, route: Route, now: number): boolean {
-  return other.grantedUntil > now && isSilent(route, now);
+  return other.leasedUntil > now && isSilent(route, now);
 }
 
-function rivalNews(other: Route, own: News, now: number): News | undefined {
-  const { news } = other;
-  const isRival = news !== undefined && news.primary !== 'closed' && news.run !== own.run;
-  return isRival && !isSilent(other, now) ? news : undefined;
+function rivalUpdate(other: Route, own: RoutingUpdate, now: number): RoutingUpdate | undefined {
+  const { update } = other;
+  const isRival = update !== undefined && update.primary !== 'closed' && update.run !== own.run;
+  return isRival && !isSilent(other, now) ? update : undefined;
 }
 
 /** Reads may be stale anyway, and Galera itself keeps writers apart, so the agent's silence only suggests that the server hangs too. */
@@ -95,9 +95,9 @@ function asSecondary(
 }
 
 /** Returns whether other sessions of the role may be on other servers. */
-export function isOneOfSeveral({ news }: Route, role: Role): boolean {
+export function isOneOfSeveral({ update }: Route, role: Role): boolean {
   const key = OWN_ACCESS[role];
-  return key !== undefined && news !== undefined && news[key] !== 'closed';
+  return key !== undefined && update !== undefined && update[key] !== 'closed';
 }
 
 function verdictFor(access: Access, isConfirmed: boolean): Verdict {
@@ -106,8 +106,8 @@ function verdictFor(access: Access, isConfirmed: boolean): Verdict {
 }
 
 /** Returns for how many failover timeouts the agent has owed a response. */
-function silenceOf({ askedAt, news }: Route, now: number): number {
-  return askedAt === undefined || news === undefined ? 0 : (now - askedAt) / news.timeout;
+function silenceOf({ askedAt, update }: Route, now: number): number {
+  return askedAt === undefined || update === undefined ? 0 : (now - askedAt) / update.timeout;
 }
 
 export function isSilent(route: Route, now: number): boolean {
@@ -115,7 +115,7 @@ export function isSilent(route: Route, now: number): boolean {
 }
 
 function takesSessions(route: Route, key: 'coWriter' | 'replica', now: number): boolean {
-  return route.news?.[key] === 'open' && route.retryAt <= now && !isSilent(route, now);
+  return route.update?.[key] === 'open' && route.retryAt <= now && !isSilent(route, now);
 }
 
 /** Returns the server for a session that has none. Reads and co-writers' sessions go to the primary if no other server takes them. */
@@ -124,12 +124,12 @@ export function choose(routes: readonly Route[], role: Role, now: number): Route
   const own = key === undefined ? [] : routes.filter((route) => takesSessions(route, key, now));
   if (own.length > 0) return own.reduce((least, route) => (route.sessions < least.sessions ? route : least));
   // A co-writer that is the primary too must not get back the sessions that it drains.
-  const isOpen = ({ news, retryAt }: Route): boolean =>
-    news?.primary === 'open' &&
+  const isOpen = ({ update, retryAt }: Route): boolean =>
+    update?.primary === 'open' &&
     retryAt <= now &&
-    (key === undefined || !['draining', 'paused'].includes(news[key]));
+    (key === undefined || !['draining', 'paused'].includes(update[key]));
   const primaries = routes.filter((route) => isOpen(route) && standingOf(routes, route, now) === 'sole');
   return (
-    primaries.find((route) => route.grantedUntil > now) ?? primaries.find((route) => !isSilent(route, now))
+    primaries.find((route) => route.leasedUntil > now) ?? primaries.find((route) => !isSilent(route, now))
   );
 }

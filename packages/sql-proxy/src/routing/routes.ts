@@ -2,14 +2,14 @@
 import { messageOf, type Log } from '@holdfast/base';
 import { hostAndPort } from '@holdfast/base/network';
 import { AgentLink } from './agent-link.ts';
-import type { AgentAddress, NewsSource, Role } from './news.ts';
+import type { AgentAddress, UpdateSource, Role } from './routing-update.ts';
 import { choose, isSilent, verdictOf, type Route, type Verdict } from './route-table.ts';
 
 /** A server that has refused a connection gets the next one after this many ms. */
 const RETRY_DELAY = 100;
 
 export interface RoutesOptions {
-  readonly sourceAt: (agent: AgentAddress) => NewsSource;
+  readonly sourceAt: (agent: AgentAddress) => UpdateSource;
   readonly clock: () => number;
   readonly log: Log;
 }
@@ -29,7 +29,7 @@ export class Routes {
     this.#options = options;
   }
 
-  /** Sets the agents that are known without news. They name the others. */
+  /** Sets the first agents to contact. Their updates name the others. */
   seed(agents: readonly AgentAddress[]): void {
     this.#seeds = agents;
     this.#relink();
@@ -47,13 +47,13 @@ export class Routes {
     const routes = [...this.#links.values()]
       .filter(({ isConnected }) => isConnected)
       .map(({ route }) => route);
-    return [...new Map(routes.map(({ news, host }) => [news?.run, host])).values()];
+    return [...new Map(routes.map(({ update, host }) => [update?.run, host])).values()];
   }
 
   /** Whether an agent may be missing, so that it is worth looking for more. */
   get isIncomplete(): boolean {
     const links = [...this.#links.values()];
-    return !links.some(({ isConnected, route }) => isConnected && route.news?.primary === 'open');
+    return !links.some(({ isConnected, route }) => isConnected && route.update?.primary === 'open');
   }
 
   /** Whether an agent waits for sessions to leave its server. */
@@ -110,7 +110,7 @@ export class Routes {
   /** An agent that nobody names any more stays for as long as it responds or has sessions. */
   #relink(): void {
     const connected = [...this.#links.values()].filter(({ isConnected }) => isConnected);
-    const named = [...this.#seeds, ...connected.flatMap(({ route }) => route.news?.peers ?? [])];
+    const named = [...this.#seeds, ...connected.flatMap(({ route }) => route.update?.peers ?? [])];
     const agents = new Map(named.map((agent) => [hostAndPort(agent.host, agent.port), agent]));
     for (const [key, link] of this.#links) {
       if (agents.has(key) || link.isConnected || link.route.sessions > 0) continue;

@@ -64,7 +64,8 @@ const GTID_COLUMN =
 /** Puts a value in place of `@@last_gtid`, if that is a column of its own. Anywhere else, it would change a column's name. */
 export function withGtid(sql: string, hasEscapes: boolean, gtid: string): string | undefined {
   const code = masked(sql, hasEscapes);
-  const from = (GTID_COLUMN.lastIndex = code.search(/@@(?:\w+\.)?last_gtid/i));
+  const from = code.search(/@@(?:\w+\.)?last_gtid/i);
+  GTID_COLUMN.lastIndex = from;
   const found = GTID_COLUMN.exec(code);
   if (found === null) return undefined;
   const to = from + found[0].length;

@@ -1,6 +1,6 @@
 /**
  * What the proxy knows about a session: what the server last reported, and what has happened since. It decides what becomes of the session
- * when its server goes without notice. Nothing that may have written is sent twice, and a session that is not known exactly is closed. Pure.
+ * when its server is lost without notice. Nothing that may have written is sent twice, and a session that is not known exactly is closed. Pure.
  */
 import { STATUS, type Completion, type SessionReport } from '../protocol/packets.ts';
 import { LastResults } from './last-results.ts';
@@ -12,7 +12,7 @@ import { isDml, type Statement, type StatementKind, type Traits } from './statem
 import type { StoredCode } from './stored-code.ts';
 import { ALWAYS_OWN, variablesIn, VOLATILE, type Literals } from './system-variables.ts';
 
-/** The command whose response had not ended when the server went. */
+/** The command whose response had not ended when the server was lost. */
 export interface Interrupted {
   /** Undefined for a command that runs no statement, such as a ping. */
   readonly traits: Traits | undefined;
@@ -41,7 +41,7 @@ const MOST_NAMES = 1_000;
 export class SessionState {
   settings = new SettingsLog();
   userVariables: Literals = new Map();
-  /** The variables that the client may have set. Until the next report, it also has other words. */
+  /** The variables that the client may have set. Until the next report, it also contains words that only look like variables. */
   named = new Set(ALWAYS_OWN);
   results = new LastResults();
   /** The prepared statements by the client's ids, oldest first. */
@@ -55,7 +55,7 @@ export class SessionState {
   hasTableLocks = false;
   /** The client's transaction is gone, and it has not been told yet. */
   isRolledBack = false;
-  /** What the last report has found that cannot move. */
+  /** What the last report found that ties the session to its server, such as a named lock. */
   held: string | undefined;
   /** `exact` if the last report and the changes since are all of the state. With `parsing`, they still give the settings that parse a statement. */
   knowledge: 'exact' | 'parsing' | 'none' = 'exact';
@@ -64,14 +64,14 @@ export class SessionState {
   /** The server has reported a change that may be a temporary table or a `PREPARE`. */
   mayHaveObjects = false;
   mayHaveHandlers = false;
-  /** For each savepoint that has come before its transaction's first table, the statement that returns to it. No status shows those. */
+  /** The `ROLLBACK TO` of each savepoint that was set before its transaction used a table. The server's status does not show those. */
   earlySavepoints: string[] = [];
   namedStatements = new NamedStatements();
-  /** What the server has said when the session arrived without some of its results. */
+  /** What the stored code in the schema may read or leave behind. It is looked up when the session arrives at another server. */
   storedCode: StoredCode | undefined;
   #hasUsedServer = false;
   #isInXa = false;
-  /** Why the next report of a change need not be about its own statement. */
+  /** Set if the next reported change may stem from an earlier statement, with the reason. */
   #pendingReport: 'withheld' | 'set-statement' | undefined;
   #statementBytes = 0;
 
@@ -87,7 +87,7 @@ export class SessionState {
     return this.named.has('session_track_state_change') || this.named.has('session_track_transaction_info');
   }
 
-  /** The session is in the middle of something that it can only finish on its server. What it held, it may have given up since. */
+  /** The session has work that it can only finish on its server. `held` does not count, because it may have been released since. */
   get hasOpenWork(): boolean {
     const stillHolds = this.held !== undefined && !this.hasRun;
     return stillHolds || this.unfinished.size > 0 || (this.isInTransaction && !this.isRolledBack);
@@ -125,7 +125,7 @@ export class SessionState {
     this.statements.delete(statement.id);
     this.unfinished.delete(statement);
     this.#statementBytes -= statement.sql.length;
-    // It may have been what kept the session from moving.
+    // This statement may have been what tied the session to its server, so the state has to be read again.
     this.hasRun ||= this.held !== undefined;
   }
 
@@ -266,7 +266,10 @@ export class SessionState {
     this.named = new Set(
       variables.own.keys().filter((name) => this.named.has(name) || !trackers.includes(name)),
     );
-    if (!isComplete) return void (this.knowledge = this.knowledge === 'none' ? 'parsing' : this.knowledge);
+    if (!isComplete) {
+      this.knowledge = this.knowledge === 'none' ? 'parsing' : this.knowledge;
+      return;
+    }
     this.knowledge = 'exact';
     this.held = held;
     this.hasRun = false;

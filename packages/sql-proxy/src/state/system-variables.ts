@@ -1,5 +1,5 @@
 /** A session's system variables as the server has reported them, and the statements that read and set them. Pure. */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { FirstRow } from '../protocol/packets.ts';
 import type { Piece } from './mask.ts';
 

@@ -1,5 +1,5 @@
 /** Reads a session's user variables with their types, and writes them as literals that have exactly those types. Pure. */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { FirstRow, Row } from '../protocol/packets.ts';
 import type { Literals } from './system-variables.ts';
 

@@ -4,8 +4,7 @@
  * quick read is run a second time, in a read-only transaction.
  */
 import { total } from '@holdfast/base/metrics';
-import { hexText } from '@holdfast/mariadb';
-import type { Examination, PlanStep } from '@holdfast/mariadb/activity';
+import { hexText } from '@holdfast/mariadb/sql';
 import { copySettings } from '../moving/restore-state.ts';
 import { withOwnConnection } from '../own-connection.ts';
 import { COMMAND, Fields, resultRows, textValues } from '../protocol/packets.ts';
@@ -16,6 +15,7 @@ import { masked, piecesOf } from '../state/mask.ts';
 import { ID_AT } from '../state/prepared-statement.ts';
 import type { SessionState } from '../state/session-state.ts';
 import type { SettingsAt } from '../state/settings-log.ts';
+import type { Examination, PlanStep } from './query-figures.ts';
 
 /** Only a read that took at most this many ms is repeated. */
 const REPEATED_UP_TO = 1_000;

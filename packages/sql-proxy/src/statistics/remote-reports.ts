@@ -1,7 +1,8 @@
 /** Carries a pod's statistics to the agents, which outlive the pod. Each agent gets all of them, so a failover loses none. */
 import { sendRequest } from '@holdfast/base/network';
-import { PROOF_HEADER, type StatementReport } from '@holdfast/mariadb/activity';
-import { newsProof, type AgentAddress } from '../routing/news.ts';
+import { PROOF_HEADER } from '@holdfast/mariadb/activity';
+import { accountProof, type AgentAddress } from '../routing/routing-update.ts';
+import type { StatementReport } from './query-figures.ts';
 
 export const STATEMENTS_PATH = '/statements';
 const TIMEOUT = 2_000;
@@ -15,7 +16,7 @@ export async function sendReport(
   const request = {
     method: 'POST',
     path: STATEMENTS_PATH,
-    headers: { [PROOF_HEADER]: newsProof(password) },
+    headers: { [PROOF_HEADER]: accountProof(password) },
     agent: false,
   };
   const body = JSON.stringify(report);

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReportedStatement } from '@holdfast/mariadb/testing';
 import { randomFrom } from '@holdfast/testing/random';
 import { command, COMMAND } from '../protocol/packets.ts';
 import { CommandReader } from '../read-command.ts';
@@ -9,6 +8,7 @@ import { SessionState } from '../state/session-state.ts';
 import { explainable } from './examine-statement.ts';
 import { labelledUser, withoutLabel } from './instance-label.ts';
 import { MOST_SHAPES, StatementRecorder } from './statement-recorder.ts';
+import type { ReportedStatement } from './query-figures.ts';
 
 function recording() {
   const random = randomFrom(1);

@@ -1,17 +1,15 @@
 /** Counts the statements that pass through the proxy, by their shape. It keeps no value beyond the statement's end. */
-import {
-  bucketOf,
-  noFigures,
-  ownerOf,
-  READ_LENGTH,
-  statementShape,
-  type Examination,
-  type Figures,
-  type StatementReport,
-} from '@holdfast/mariadb/activity';
+import { ownerOf, READ_LENGTH, statementShape } from '@holdfast/mariadb/activity';
 import type { ClientCommand } from '../read-command.ts';
 import { HEADER, STATUS } from '../protocol/packets.ts';
 import type { SessionView } from '../session-host.ts';
+import {
+  bucketOf,
+  noFigures,
+  type Examination,
+  type Figures,
+  type StatementReport,
+} from './query-figures.ts';
 
 export interface RecorderOptions {
   /** The version of the clients whose login has none. */
@@ -174,7 +172,9 @@ export class StatementRecorder {
   #noteChanges(counted: ReadonlyMap<string, Counted>, now: number): void {
     for (const [key, examined] of this.#examined) {
       const { count, time } = counted.get(key) ?? noFigures();
-      const hasChanged = count > 0 && differ(time / count, (examined.mean ??= time / count));
+      const mean = time / count;
+      if (count > 0) examined.mean ??= mean;
+      const hasChanged = count > 0 && differ(mean, examined.mean ?? mean);
       if (hasChanged || this.#isDue(key, now)) this.#examined.delete(key);
     }
   }

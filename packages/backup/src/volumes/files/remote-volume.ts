@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { messageOf, OperationError } from '@holdfast/base';
 import { client, only, overHttp } from '@holdfast/base/calls';
 import { printable } from '@holdfast/base/text';
-import { groupTls } from '@holdfast/mariadb-ha/agent';
+import { groupTls } from '@holdfast/mariadb-ha/accounts';
 import type { FileEntry } from './file-entry.ts';
 import type { ScannedPiece } from './pieces.ts';
 import type { ScanQuery, VolumeFiles } from './volume-files.ts';

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { httpListener, only, serve } from '@holdfast/base/calls';
 import { withoutGarbage } from '@holdfast/base/files';
-import { groupTls } from '@holdfast/mariadb-ha/agent';
+import { groupTls } from '@holdfast/mariadb-ha/accounts';
 import { PLAIN_METHODS, type VolumeCalls } from './remote-volume.ts';
 import type { VolumeFiles } from './volume-files.ts';
 

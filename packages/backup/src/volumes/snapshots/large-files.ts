@@ -43,7 +43,7 @@ export class LargeFiles implements AsyncDisposable {
   /** The current scan lacks no write to a large file before this time. */
   completeUntil: number = Infinity;
   /** A file has been stored since the last scan began. */
-  hasNews = false;
+  hasChanges = false;
 
   constructor(files: VolumeFiles, request: SnapshotRequest) {
     this.#files = files;
@@ -70,7 +70,7 @@ export class LargeFiles implements AsyncDisposable {
         this.#known.delete(path);
     this.#scan = { startedAt, previousAt: this.#scan.startedAt, completeUntil };
     this.completeUntil = Infinity;
-    this.hasNews = false;
+    this.hasChanges = false;
   }
 
   takes({ size }: FileEntry): boolean {
@@ -134,7 +134,7 @@ export class LargeFiles implements AsyncDisposable {
     }
     file.restsUntil = now() + restAfter(now() - began, stored?.chunks ?? [], entry.chunks ?? []);
     file.uploading = undefined;
-    this.hasNews = true;
+    this.hasChanges = true;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -4,7 +4,7 @@ import { restAfter } from './large-files.ts';
 import { dueAt, dueScan } from './pace.ts';
 import { expiredSnapshots } from './snapshot-retention.ts';
 
-const AT_REST = { triedAt: 0, wasEarly: false, hasNews: false, isDormant: false };
+const AT_REST = { triedAt: 0, wasEarly: false, hasChanges: false, isDormant: false };
 const HOUR = 3_600_000;
 const DAY = 86_400_000;
 
@@ -15,7 +15,7 @@ test('however many files there are, a scan comes within 25 s, and never within 1
 });
 
 test('a large file that is stored brings one scan forward, but not two in a row', () => {
-  const due = (wasEarly: boolean): unknown => dueScan({ ...AT_REST, hasNews: true, wasEarly }, 0, 1);
+  const due = (wasEarly: boolean): unknown => dueScan({ ...AT_REST, hasChanges: true, wasEarly }, 0, 1);
   assert.deepEqual([due(false), due(true)], ['early', undefined]);
 });
 

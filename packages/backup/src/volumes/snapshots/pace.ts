@@ -15,7 +15,7 @@ export interface Pace {
   /** The last round came before its time, for a large file. */
   readonly wasEarly: boolean;
   /** A large file is stored, and is in no snapshot yet. */
-  readonly hasNews: boolean;
+  readonly hasChanges: boolean;
   /** Nothing has mounted the volume since before its last scan. */
   readonly isDormant: boolean;
 }
@@ -25,7 +25,7 @@ export function dueScan(pace: Pace, names: number, now: number): 'regular' | 'ea
   const { least, perName, most, unused } = INTERVAL;
   const interval = pace.isDormant ? unused : Math.min(most, Math.max(least, names * perName));
   if (now - pace.triedAt >= interval) return 'regular';
-  return pace.hasNews && !pace.wasEarly ? 'early' : undefined;
+  return pace.hasChanges && !pace.wasEarly ? 'early' : undefined;
 }
 
 export interface Recency {

@@ -50,14 +50,16 @@ export class VolumeFollower {
   activity: { readonly at: number; readonly text: string } | undefined;
 
   constructor(deps: FollowerDependencies) {
-    const progress = (text: string): void => void (this.activity &&= { at: deps.now(), text });
+    const progress = (text: string): void => {
+      this.activity &&= { at: deps.now(), text };
+    };
     this.#deps = deps;
     this.#request = { ...deps, progress };
     this.checked = deps.checked;
   }
 
-  get hasNews(): boolean {
-    return this.#large?.hasNews === true;
+  get hasChanges(): boolean {
+    return this.#large?.hasChanges === true;
   }
 
   /** Records that nothing has written to the volume since the last round. */
@@ -173,9 +175,10 @@ export class VolumeFollower {
 
   /** Without an earlier snapshot, there is nothing that could stand in for a large file. */
   async #largeFiles(files: VolumeFiles, round: Round, startedAt: number): Promise<LargeFiles | undefined> {
-    if (round.kind === 'changes' && round.staysOpen && this.checked !== undefined)
-      (this.#large ??= new LargeFiles(files, this.#request)).beginScan(startedAt, this.checked.until);
-    else await this.#endLarge();
+    if (round.kind === 'changes' && round.staysOpen && this.checked !== undefined) {
+      this.#large ??= new LargeFiles(files, this.#request);
+      this.#large.beginScan(startedAt, this.checked.until);
+    } else await this.#endLarge();
     return this.#large;
   }
 
@@ -202,7 +205,8 @@ export class VolumeFollower {
     const { volumes, volume, signal } = this.#deps;
     const owner = this.previous?.owner;
     try {
-      return (this.#files ??= await volumes.open(volume, { purpose: 'snapshot', owner, signal }));
+      this.#files ??= await volumes.open(volume, { purpose: 'snapshot', owner, signal });
+      return this.#files;
     } catch (error) {
       this.isReconnecting = true;
       throw error;

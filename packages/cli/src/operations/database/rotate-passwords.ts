@@ -3,7 +3,7 @@ import { pollUntil, UserError } from '@holdfast/base';
 import type { AppClient, Target } from '@holdfast/client';
 import { userOfLogin } from '@holdfast/client/database';
 import type { AppStatus, InstanceStatus } from '@holdfast/engine/status';
-import { isDeclaredUser } from '@holdfast/mariadb';
+import { isDeclaredUser } from '@holdfast/mariadb/accounts';
 import { hasDatabaseAccount } from '@holdfast/spec';
 
 /**

@@ -6,8 +6,8 @@ import {
   closeConnection,
   connectionOptions,
   parseConnectionUrl,
-  syncTablePrivileges,
 } from '@holdfast/mariadb';
+import { syncTablePrivileges } from '@holdfast/mariadb/accounts';
 
 /** The read address leads to the primary when there is no replica, so the session itself refuses writes. */
 const READ_ONLY = 'SET SESSION TRANSACTION READ ONLY';

@@ -1,6 +1,6 @@
 /** The database's servers, its failover readiness, the migrations, and what can be restored. */
 import type { VNode } from 'preact';
-import { siteFacts } from '@holdfast/backup/status';
+import { siteFacts } from '@holdfast/backup/site';
 import { duration, firstLine } from '@holdfast/base/text';
 import { comparisonCondition, type MemberStatus } from '@holdfast/engine/status';
 import type { ComparisonStatus, Difference, FailoverReadiness } from '@holdfast/mariadb-ha/status';

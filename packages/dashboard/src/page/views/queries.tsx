@@ -1,7 +1,7 @@
 /** The statements by their total time, after those that the last release has slowed down or added. */
 import { Fragment, type VNode } from 'preact';
 import { counted, duration } from '@holdfast/base/text';
-import type { Performance } from '@holdfast/mariadb/activity';
+import type { Performance } from '@holdfast/sql-proxy/statistics';
 import type { Queries, Query, Snapshot } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { clock, number } from '../format.ts';

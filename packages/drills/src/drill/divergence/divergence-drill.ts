@@ -8,13 +8,13 @@ import { connect, onPlatform, targetFlags, type AppClient, type Target } from '@
 import type { ShowProgress } from '@holdfast/client/backup';
 import { databaseHealth, verifyServers, type DatabaseHealth } from '@holdfast/client/database';
 import type { MemberStatus } from '@holdfast/engine/status';
-import { DRILL_SCHEMA } from '@holdfast/mariadb';
 import {
   comparisonSentence,
   isDiffering,
   progressText,
   type ComparisonStatus,
 } from '@holdfast/mariadb-ha/status';
+import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { connect as connectDatabase, disconnect } from '@holdfast/migrator';
 import { registerUndo, withUndo } from '../faults/undo.ts';

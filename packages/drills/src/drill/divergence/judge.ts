@@ -1,5 +1,5 @@
 /** Judges what the comparisons have found in the table of `drill divergence`. Pure. */
-import { DIVERGING, type DrillComparison } from '@holdfast/backup';
+import { DIVERGING, type ResultOf } from '@holdfast/backup';
 import { differenceText, type Difference } from '@holdfast/mariadb-ha/status';
 
 export interface Judgement {
@@ -22,7 +22,7 @@ export function judgeServers(differences: readonly Difference[], victim: string)
   return { found: right.map((one) => differenceText(one)), wrong: [...missed, ...alarms] };
 }
 
-export function judgeArchive({ unchanged, changed }: DrillComparison): Judgement {
+export function judgeArchive({ unchanged, changed }: ResultOf<'compareDrill'>): Judgement {
   const right = changed.filter(hasKey);
   const missed = right.length === 0 ? ['the row that differs from the archive was not found'] : [];
   return {

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { OperationError } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 import { findClusterApp, requireExec, withExplicitContext } from '@holdfast/kubernetes/drills';
-import { adminUser } from '@holdfast/mariadb';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import type { ServerAccess } from '../divergence/server-access.ts';
 import { undoFlags } from './undo-flags.ts';
 

@@ -2,7 +2,8 @@
 import { createConnection } from 'mysql2/promise';
 import type { Target } from '@holdfast/client';
 import { findAppFolder, storedPassword } from '@holdfast/machine/drills';
-import { adminUser, closeConnection } from '@holdfast/mariadb';
+import { closeConnection } from '@holdfast/mariadb';
+import { adminUser } from '@holdfast/mariadb/accounts';
 import type { ServerAccess } from '../divergence/server-access.ts';
 import { unlessInterrupted } from '../writes.ts';
 

@@ -5,7 +5,7 @@ import type { Target } from '@holdfast/client';
 import { componentsOf, type AppStatus } from '@holdfast/engine/status';
 import { localDatabase } from '@holdfast/machine';
 import { connectMachine, type MachineClient } from '@holdfast/machine/drills';
-import { adminUser, migratorUser } from '@holdfast/mariadb';
+import { adminUser, migratorUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import { answeredScenario } from '../working-steps.ts';

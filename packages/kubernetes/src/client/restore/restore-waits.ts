@@ -1,6 +1,7 @@
 /** What a restore waits for on a cluster. Each wait says what is in its way. */
 import { identityOf } from '@holdfast/backup';
-import { NOT_REPLACED_YET, NOT_RESTORED_YET, SETTINGS_VARIABLE } from '@holdfast/backup/status';
+import { SETTINGS_VARIABLE } from '@holdfast/backup/options';
+import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '@holdfast/backup/status';
 import { messageOf, OperationError, pollUntil, UserError, valueAt } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 import type { BackupAccess, ShowProgress } from '@holdfast/client/backup';

@@ -2,7 +2,7 @@
  * Finds the database's agents for a pod's SQL proxy. Agents name their peers, so one is enough.
  *
  * The headless Service lists them all, but DNS may give the address of a replaced pod for another 30 s. A second Service has a
- * cluster IP, which follows the pods at once. It only serves to ask an agent for its own address: through it, the news and the SQL of
+ * cluster IP, which follows the pods at once. It only serves to ask an agent for its own address: through it, the updates and the SQL of
  * one route could reach different servers.
  */
 import { lookup } from 'node:dns/promises';

@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { Log } from '@holdfast/base';
 import { LIVE_PATH, respondWhenLive } from '@holdfast/base/liveness';
-import { migratorUser } from '@holdfast/mariadb';
-import { passwordHashes, SqlProxy } from '@holdfast/sql-proxy';
-import { remoteNews, Routes, sendReport, VERSION_LENGTH } from '@holdfast/sql-proxy/routing';
+import { migratorUser } from '@holdfast/mariadb/accounts';
+import { passwordHashes, Routes, SqlProxy } from '@holdfast/sql-proxy';
+import { remoteUpdates } from '@holdfast/sql-proxy/agent';
+import { sendReport, VERSION_LENGTH } from '@holdfast/sql-proxy/statistics';
 import { PORTS } from '../../platform/objects/names.ts';
 import { PROXY_HOST, type SqlProxySettings } from '../../platform/objects/sql-proxy-settings.ts';
 import { addressBehind, addressesOf, keepSeeding } from './find-agents.ts';
@@ -19,7 +20,7 @@ export async function serveSqlProxy(
   signal: AbortSignal,
 ): Promise<void> {
   const routes = new Routes({
-    sourceAt: (agent) => remoteNews(agent, () => direct.password),
+    sourceAt: (agent) => remoteUpdates(agent, () => direct.password),
     clock,
     log,
   });

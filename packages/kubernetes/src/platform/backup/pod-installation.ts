@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClaimStore, Installation, UserSecrets } from '@holdfast/backup';
-import type { BackupSettings } from '@holdfast/backup/status';
+import type { BackupSettings } from '@holdfast/backup/options';
 import { textIn, type Environment } from '@holdfast/base';
 import { readIfThere } from '@holdfast/base/files';
 import { KubeClient, RESOURCE_TYPES } from '@holdfast/kube';
 import { inClusterConnection } from '@holdfast/kube/config';
 import { replaceAll } from '@holdfast/ledger/checkpoints';
-import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { groupCertificate } from '@holdfast/mariadb-ha/accounts';
 import { remoteServer, type BackupServer } from '@holdfast/mariadb-ha/backup';
 import { clusterCheckpoints } from '../ledger-checkpoints.ts';
 import {

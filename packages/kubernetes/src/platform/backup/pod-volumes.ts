@@ -1,6 +1,6 @@
 /** The volumes of an application on a cluster, as its backup pod reaches them: through agents that the controller starts on request. */
 import { randomUUID } from 'node:crypto';
-import type { BackupSettings } from '@holdfast/backup/status';
+import type { BackupSettings } from '@holdfast/backup/options';
 import {
   entriesIn,
   findVolume,

@@ -15,7 +15,7 @@ import {
   stampOfLease,
   type DataStamp,
 } from '@holdfast/mariadb-ha/server';
-import { EVENT_HOLD_FILE, eventHoldOf } from '@holdfast/mariadb-ha/status';
+import { EVENT_HOLD_FILE, eventHoldOf } from '@holdfast/mariadb-ha/settings';
 import type { App } from '@holdfast/spec';
 import { recordMap } from '../observe/observe-settings.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';

@@ -72,7 +72,7 @@ export class ConfigMapLease implements LeaseStore {
       const isPublished = this.#watched()?.data?.[key] === address;
       // If the API server is unreachable, the next iteration retries.
       if (!isPublished) await this.#patch({ data: { [key]: address } }, signal).catch(() => undefined);
-      await this.news(signal);
+      await this.untilChanged(signal);
     }
   }
 
@@ -126,7 +126,7 @@ export class ConfigMapLease implements LeaseStore {
     }
   }
 
-  async news(signal: AbortSignal): Promise<void> {
+  async untilChanged(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const forget = this.#deps.watched?.onChange(resolve);
     const timer = setTimeout(resolve, POLL_INTERVAL_MS);

@@ -3,7 +3,7 @@
  * does not do that: a surplus key is no drift, and a rotated one belongs to another field manager. Pure.
  */
 import { versionOf } from '@holdfast/kube';
-import { declaredUser, isDeclaredUser } from '@holdfast/mariadb';
+import { declaredUser, isDeclaredUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';

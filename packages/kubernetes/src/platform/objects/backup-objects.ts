@@ -1,16 +1,11 @@
 /** The objects of an application's backups: one pod that follows the database, and a volume if the archive is a folder. Pure. */
 import { posix } from 'node:path';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.js';
-import { credentialKeys, isBucket } from '@holdfast/backup/options';
-import {
-  NOT_RESTORED_YET,
-  SETTINGS_VARIABLE,
-  stagingCopyOf,
-  type BackupSettings,
-} from '@holdfast/backup/status';
+import { credentialKeys, isBucket, SETTINGS_VARIABLE, type BackupSettings } from '@holdfast/backup/options';
+import { NOT_RESTORED_YET, stagingCopyOf } from '@holdfast/backup/status';
 import { defined } from '@holdfast/base';
 import { backupSettings } from '@holdfast/engine/platform';
-import { GROUP_CERTIFICATE } from '@holdfast/mariadb';
+import { GROUP_CERTIFICATE } from '@holdfast/mariadb-ha/accounts';
 import { neededSecrets, type App, type Backup } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import { agentCertificateName } from '../volumes/agent-protocol.ts';

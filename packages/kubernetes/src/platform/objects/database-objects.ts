@@ -8,7 +8,7 @@ import type {
 } from 'kubernetes-types/core/v1.js';
 import { SMALL_MALLOC } from '@holdfast/base/processes';
 import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
-import { restartSettings, settingsText } from '@holdfast/mariadb/settings';
+import { restartSettings, settingsText } from '@holdfast/mariadb-ha/settings';
 import type { App, ManagedDatabase } from '@holdfast/spec';
 import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
 import {

@@ -1,5 +1,5 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
-import { migratorUser } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { DEFAULT_PORT, isMultiPrimary, SQL_PROXY_PORTS, type App } from '@holdfast/spec';
 
 /** The label on every object of an application. */

@@ -4,7 +4,7 @@
  */
 import { instanceCount } from '@holdfast/engine/watchers';
 import { RESOURCE_TYPES } from '@holdfast/kube';
-import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb';
+import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import {
   foundationLayer,

@@ -2,22 +2,14 @@
  * Renders an application's Secrets. Existing values are kept, and missing ones are generated from the given source of
  * randomness. Pure.
  */
-import { KEY_SEED_BYTES } from '@holdfast/backup/status';
+import { KEY_SEED_BYTES } from '@holdfast/backup/options';
 import { UserError } from '@holdfast/base';
 import { SecretIsMissing } from '@holdfast/engine/platform';
 import type { OwnerReference } from '@holdfast/kube';
 import { eraseToken } from '@holdfast/ledger/service';
-import {
-  adminUser,
-  connectionUrl,
-  declaredUser,
-  GROUP_CERTIFICATE,
-  heartbeatUser,
-  migratorUser,
-  PASSWORD_BYTES,
-  replicaUser,
-  serviceUser,
-} from '@holdfast/mariadb';
+import { connectionUrl } from '@holdfast/mariadb';
+import { GROUP_CERTIFICATE, heartbeatUser, PASSWORD_BYTES, replicaUser } from '@holdfast/mariadb-ha/accounts';
+import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { servicesWithAccount, type App } from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';

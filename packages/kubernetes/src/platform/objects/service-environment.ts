@@ -1,7 +1,7 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
 import { UserError } from '@holdfast/base';
-import { migratorUser, serviceUser } from '@holdfast/mariadb';
+import { migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {

@@ -18,7 +18,7 @@ import {
 } from '@holdfast/engine/platform';
 import type { LoadSampler } from '@holdfast/engine/watchers';
 import { parseConnectionUrl } from '@holdfast/mariadb';
-import { commitsAlone, failedOverAt, failedOverFrom } from '@holdfast/mariadb-ha/cluster';
+import { failoverStatus } from '@holdfast/mariadb-ha/cluster';
 import { comparisonStatus } from '@holdfast/mariadb-ha/status';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import type { OwnerTable } from '@holdfast/router/tables';
@@ -352,9 +352,7 @@ function databaseObservation(
       volumeProblem: problems.find(Boolean),
       trial,
       comparison: hasSeveralServers(desired.app.database) ? comparisonStatus(lease) : undefined,
-      failedOverFrom: failedOverFrom(lease, input.now),
-      failedOverAt: failedOverAt(lease, input.now),
-      commitsAlone: commitsAlone(lease),
+      ...failoverStatus(lease, input.now),
       outlook: failoverReadinessOf(desired.app, view, input),
     }),
   };

@@ -1,6 +1,6 @@
 /** Asks the routers and the database's agents what may still write during maintenance. Nothing is asked at other times. */
 import type { DatabaseMember, EventHoldObservation, OpenToUsers } from '@holdfast/engine/platform';
-import { EVENT_HOLD_FILE, mustConfirm } from '@holdfast/mariadb-ha/status';
+import { EVENT_HOLD_FILE, mustConfirm } from '@holdfast/mariadb-ha/settings';
 import type { FetchAgentReport } from '../database/single-agents.ts';
 import type { RouterStates } from '../routers/router-states.ts';
 import { isOnUnreachableNode, type ConfigMap, type Pod } from './kinds.ts';

@@ -4,8 +4,7 @@
  */
 import { defined, shortDigest } from '@holdfast/base';
 import { publishedSettings } from '@holdfast/engine/platform';
-import { EVENT_HOLD_FILE } from '@holdfast/mariadb-ha/status';
-import { SETTINGS_FILE, settingsText } from '@holdfast/mariadb/settings';
+import { EVENT_HOLD_FILE, SETTINGS_FILE, settingsText } from '@holdfast/mariadb-ha/settings';
 import type { App } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { settingsVariable } from '../objects/database-objects.ts';

@@ -1,5 +1,6 @@
 /** The backup process on a machine. It outlives the controller, like the database that it follows. */
-import { observedBackup, SETTINGS_VARIABLE } from '@holdfast/backup/status';
+import { SETTINGS_VARIABLE } from '@holdfast/backup/options';
+import { observedBackup } from '@holdfast/backup/status';
 import { defined, shortDigest, stateAfterEnd } from '@holdfast/base';
 import { readIfThere } from '@holdfast/base/files';
 import { ownBuild, ownCompiledCode, ownProgram } from '@holdfast/base/processes';

@@ -4,8 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { disappeared, type Installation } from '@holdfast/backup';
-import { isBucket, RUN_ID } from '@holdfast/backup/options';
-import type { BackupSettings } from '@holdfast/backup/status';
+import { isBucket, RUN_ID, type BackupSettings } from '@holdfast/backup/options';
 import { findVolume, LocalVolume, type BackedUpVolume, type Volumes } from '@holdfast/backup/volumes';
 import {
   errorCode,
@@ -19,9 +18,10 @@ import { readIfThere, replaceFile, unlessMissing, writeFileSafely } from '@holdf
 import { bootId } from '@holdfast/base/processes';
 import { listed } from '@holdfast/base/text';
 import { checkpointFolder, replaceAll } from '@holdfast/ledger/checkpoints';
-import { adminUser, connectionUrl, migratorUser, type Account } from '@holdfast/mariadb';
-import { groupCertificate } from '@holdfast/mariadb-ha/agent';
+import { connectionUrl } from '@holdfast/mariadb';
+import { groupCertificate } from '@holdfast/mariadb-ha/accounts';
 import { LocalServer, remoteServer, SINGLE_SERVER, type BackupServer } from '@holdfast/mariadb-ha/backup';
+import { adminUser, migratorUser, type Account } from '@holdfast/mariadb/accounts';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { isAgentRecord } from '../database/member-processes.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';

@@ -1,7 +1,14 @@
 /** Resolves an application's backups on a machine: their location, their key and the credentials of their store. */
 import { resolve } from 'node:path';
-import { cloudVariables, CONNECTION_VARIABLES, credentialKeys, isBucket } from '@holdfast/backup/options';
-import { emptyStartRefusal, KEY_SEED_BYTES, type BackupSettings } from '@holdfast/backup/status';
+import {
+  cloudVariables,
+  CONNECTION_VARIABLES,
+  credentialKeys,
+  isBucket,
+  KEY_SEED_BYTES,
+  type BackupSettings,
+} from '@holdfast/backup/options';
+import { emptyStartRefusal } from '@holdfast/backup/status';
 import { OperationError, UserError } from '@holdfast/base';
 import { readIfThere } from '@holdfast/base/files';
 import { requireProgram } from '@holdfast/base/processes';

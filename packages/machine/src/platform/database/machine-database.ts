@@ -7,38 +7,40 @@ import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { defined, OperationError, sleep, untilTick } from '@holdfast/base';
-import { readIfThere, writeFileSafely, writeJson } from '@holdfast/base/files';
+import { writeFileSafely, writeJson } from '@holdfast/base/files';
 import {
   databaseOf,
   ResolvedAppOutdated,
   type DatabaseMember,
   type DatabaseObservation,
 } from '@holdfast/engine/platform';
-import { isDeclaredUser, probeDatabase, type DatabaseAccounts } from '@holdfast/mariadb';
-import { readAccountFiles, withCurrentPasswords } from '@holdfast/mariadb-ha/agent';
-import { FENCE, swapInRestore } from '@holdfast/mariadb-ha/backup';
+import { probeDatabase } from '@holdfast/mariadb';
+import { readAccountFiles, withCurrentPasswords, type DatabaseAccounts } from '@holdfast/mariadb-ha/accounts';
+import { swapInRestore } from '@holdfast/mariadb-ha/backup';
 import {
   DataGuard,
   GUARD_INTERVAL_MS,
-  memoryIn,
+  isServerOutdated,
   serverPaths,
   ServerSupervisor,
   ServerWatch,
   volumeOf,
-  writesBinlog,
   type DesiredServer,
   type ServerProbe,
+  type ServerProcess,
 } from '@holdfast/mariadb-ha/server';
-import { eventHoldFile, mustConfirm, readEventHold, volumeWarnings } from '@holdfast/mariadb-ha/status';
-import type { DatabaseSettings } from '@holdfast/mariadb/options';
-import { compareSeries, lastUsedVersion, type ServerProcess } from '@holdfast/mariadb/server';
 import {
-  givenSettingsFile,
+  eventHoldFile,
+  mustConfirm,
+  readEventHold,
   readSettings,
   restartSettings,
   settingsDigest,
   settingsFileBeside,
-} from '@holdfast/mariadb/settings';
+} from '@holdfast/mariadb-ha/settings';
+import { volumeWarnings } from '@holdfast/mariadb-ha/status';
+import { isDeclaredUser } from '@holdfast/mariadb/accounts';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { logFile } from '../instances/machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
 import { leaseIn, MachineDataRecord } from './data-record.ts';
@@ -289,14 +291,7 @@ export class MachineDatabase {
     if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
     // The restart waits, because it could leave the command of `migrations.run` half done.
     if (this.#isMigrating()) return false;
-    const options = (await readIfThere(serverPaths(this.#state.database).defaults)) ?? '';
-    const given = await readSettings(givenSettingsFile({ folder: this.#state.database }));
-    return (
-      (options !== '' && !fitsOptions(options, prepared)) ||
-      // A server that has restarted since the installation already has a newer series than the resolved one.
-      compareSeries(lastUsedVersion(this.#state.database) ?? prepared.series, prepared.series) < 0 ||
-      !isDeepStrictEqual(restartSettings(given), restartSettings(prepared.settings))
-    );
+    return isServerOutdated(this.#state.database, prepared);
   }
 
   /** Shuts the servers down cleanly. They are killed after a minute, or once `hurry` is aborted. */
@@ -406,14 +401,4 @@ function recordedServer(id: string, { table, state, searchPath }: SupervisorDepe
     signal: (signal) => table.signal(id, signal),
     noteReady: (readyAt) => table.update(id, { readyAt }),
   };
-}
-
-/** @param options the option file that a server was started with */
-function fitsOptions(options: string, desired: DesiredServer): boolean {
-  const { memory, isArchived = false, startsFenced = false } = desired;
-  return (
-    (memoryIn(options) ?? memory) === memory &&
-    writesBinlog(options) === isArchived &&
-    options.includes(FENCE) === startsFenced
-  );
 }

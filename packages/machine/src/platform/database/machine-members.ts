@@ -12,12 +12,11 @@ import {
   type DatabaseMember,
   type DatabaseObservation,
 } from '@holdfast/engine/platform';
-import { memberCertificate, MemberClient } from '@holdfast/mariadb-ha/agent';
+import { memberCertificate } from '@holdfast/mariadb-ha/accounts';
+import { MemberClient } from '@holdfast/mariadb-ha/agent';
 import {
   awaitsChoice,
-  commitsAlone,
-  failedOverAt,
-  failedOverFrom,
+  failoverStatus,
   FileLeaseStore,
   membersUpdate,
   topologyOf,
@@ -95,8 +94,8 @@ export class MachineMembers {
       ...new Set([...(isProxyDue ? [DATABASE_PROXY] : []), ...(await this.#outdated(prepared, members))]),
     ];
     return {
-      ...defined({ commitsAlone: commitsAlone(lease), failedOverAt: failedOverAt(lease, Date.now()) }),
-      ...defined({ comparison: comparisonStatus(lease), failedOverFrom: failedOverFrom(lease, Date.now()) }),
+      ...failoverStatus(lease, Date.now()),
+      ...defined({ comparison: comparisonStatus(lease) }),
       ...defined({
         problem: members.some(({ role }) => role === 'primary') ? undefined : whyNoPrimary(lease, members),
       }),

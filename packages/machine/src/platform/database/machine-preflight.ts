@@ -1,8 +1,8 @@
 /** Checks the installed MariaDB and `database.settings` on a machine, before any server is touched. */
 import { UserError } from '@holdfast/base';
 import { requireProgram } from '@holdfast/base/processes';
-import { preflight, volumeOf } from '@holdfast/mariadb-ha/server';
-import { lastUsedVersion, programVersion, seriesOf } from '@holdfast/mariadb/server';
+import { lastUsedVersion, preflight, volumeOf } from '@holdfast/mariadb-ha/server';
+import { programVersion, seriesOf } from '@holdfast/mariadb/installation';
 import type { App } from '@holdfast/spec';
 import type { StateFolder } from '../state/state-folder.ts';
 import { memberFolder, serverIds } from './member-processes.ts';

@@ -11,15 +11,10 @@ import {
   requireProgram,
   SMALL_MALLOC,
 } from '@holdfast/base/processes';
-import type { DatabaseAccounts } from '@holdfast/mariadb';
-import {
-  addressCommands,
-  addServerCommands,
-  writeProxyFiles,
-  type MemberSettings,
-} from '@holdfast/mariadb-ha/cluster';
+import type { DatabaseAccounts } from '@holdfast/mariadb-ha/accounts';
+import { addMemberCommands, writeProxyFiles, type MemberSettings } from '@holdfast/mariadb-ha/cluster';
+import { restartSettings, settingsText } from '@holdfast/mariadb-ha/settings';
 import type { DatabaseSettings, SeveralServers } from '@holdfast/mariadb/options';
-import { restartSettings, settingsText } from '@holdfast/mariadb/settings';
 import type { ManagedDatabase } from '@holdfast/spec';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
@@ -178,7 +173,7 @@ export async function growProxy(
   if (count === undefined) return false;
   const socket = new RuntimeSocket(proxySocket(state));
   for (const member of prepared.members.slice(count)) {
-    const commands = [...addServerCommands(member, prepared), ...addressCommands(member, prepared)];
+    const commands = addMemberCommands(member, prepared);
     const reply = await socket.ask(commands.join('; ')).catch(() => '');
     if (!reply.includes('New server registered')) return false;
   }

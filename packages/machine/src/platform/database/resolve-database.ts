@@ -8,23 +8,25 @@ import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import { hostAndPort } from '@holdfast/base/network';
 import { requireProgram } from '@holdfast/base/processes';
 import { publishedSettings } from '@holdfast/engine/platform';
+import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
 import {
-  adminUser,
-  connectionUrl,
-  declaredUser,
+  PREVIOUS_PREFIX,
   GROUP_CERTIFICATE,
   heartbeatUser,
-  makeGroupCertificate,
-  migratorUser,
-  parseConnectionUrl,
+  NEXT_PREFIX,
   PASSWORD_BYTES,
   replicaUser,
+  type DatabaseAccounts,
+} from '@holdfast/mariadb-ha/accounts';
+import { checkResize, requireGalera, topologyOf, type MemberSettings } from '@holdfast/mariadb-ha/cluster';
+import {
+  adminUser,
+  declaredUser,
+  makeGroupCertificate,
+  migratorUser,
   serviceUser,
   type Account,
-  type DatabaseAccounts,
-} from '@holdfast/mariadb';
-import { BEFORE, NEXT } from '@holdfast/mariadb-ha/agent';
-import { checkResize, requireGalera, topologyOf, type MemberSettings } from '@holdfast/mariadb-ha/cluster';
+} from '@holdfast/mariadb/accounts';
 import { requireSameName } from '@holdfast/mariadb/options';
 import {
   hasSqlProxy,
@@ -235,7 +237,7 @@ async function account(state: StateFolder, user: string): Promise<Account> {
 
 /** Deletes a service's password files. With several servers, each password file defines an account. */
 export async function removeAccount({ generated }: StateFolder, service: string): Promise<void> {
-  for (const prefix of [NEXT, BEFORE, ''])
+  for (const prefix of [NEXT_PREFIX, PREVIOUS_PREFIX, ''])
     await rm(join(generated, 'database', prefix + serviceUser(service)), { force: true });
 }
 

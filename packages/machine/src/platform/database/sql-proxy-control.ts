@@ -1,9 +1,9 @@
 /** What the controller and the SQL proxy's process on a machine agree on. One process serves all services. */
 import { join } from 'node:path';
 import { client, overHttp, type Remote } from '@holdfast/base/calls';
-import type { QueryRanking, RankingRequest } from '@holdfast/mariadb/activity';
 import type { ProxyCounts } from '@holdfast/sql-proxy';
-import type { Role } from '@holdfast/sql-proxy/routing';
+import type { Role } from '@holdfast/sql-proxy/agent';
+import type { QueryRanking, RankingRequest } from '@holdfast/sql-proxy/statistics';
 import type { StateFolder } from '../state/state-folder.ts';
 
 export type ProxyPorts = Readonly<Record<Role, number>>;

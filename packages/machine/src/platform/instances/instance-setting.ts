@@ -1,7 +1,7 @@
 /** The environment and working directory of one instance, for its process and for its `health.command`. Pure. */
 import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
 import { getsDatabaseParts, layoutVariables, replacesUrl, type Service } from '@holdfast/spec';
-import { labelledUser } from '@holdfast/sql-proxy/routing';
+import { labelledUser } from '@holdfast/sql-proxy/statistics';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import { volumeFolder, type StateFolder } from '../state/state-folder.ts';
 import type { ProcessSetting } from './probe.ts';

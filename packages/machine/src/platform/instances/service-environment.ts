@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import { defined } from '@holdfast/base';
 import { inUrl } from '@holdfast/base/network';
-import { connectionUrl, migratorUser, parseConnectionUrl } from '@holdfast/mariadb';
+import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
   addressVariables,

@@ -1,6 +1,6 @@
 /** The request by which each of Holdfast's processes on a machine shows that it works. None depends on another process. */
 import { text } from 'node:stream/consumers';
-import type { Controlled } from '@holdfast/backup';
+import type { Controlled } from '@holdfast/backup/process';
 import { client, overHttp } from '@holdfast/base/calls';
 import { LIVE_PATH, masterSocket, probeHaproxy, problemsIn } from '@holdfast/base/liveness';
 import { sendRequest } from '@holdfast/base/network';

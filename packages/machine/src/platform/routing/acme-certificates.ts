@@ -9,7 +9,7 @@ import { defined, messageOf, OperationError } from '@holdfast/base';
 import { readIfThere, writeJson } from '@holdfast/base/files';
 import { printable } from '@holdfast/base/text';
 import type { RouterObservation } from '@holdfast/engine/platform';
-import { makeGroupCertificate } from '@holdfast/mariadb';
+import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { readCertificate, type Certificate } from '@holdfast/router/certificates';
 import { isOrderDue, needsCertificate, orderProblem, type AcmeHost, type Issuance } from './acme/renewal.ts';
 import { makeAccountKey } from './acme/account-key.ts';

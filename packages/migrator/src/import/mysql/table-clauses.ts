@@ -1,5 +1,5 @@
 /** Translates the clauses of MySQL's CREATE TABLE and ALTER TABLE that MariaDB lacks or spells differently. Pure. */
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { listItems, replacing, shapeOf, type Edit, type Word } from '../sql-words.ts';
 
 /** Receives the end of a sentence about the table, as a byte string. */

@@ -1,5 +1,4 @@
 /** Builds the SQL that reads a running database, and the SQL that recreates it. Pure. */
-import { quotedName } from '@holdfast/mariadb';
 import {
   comparedTable,
   isNumber,
@@ -8,6 +7,7 @@ import {
   type ComparedTable,
   type ListedTable,
 } from '@holdfast/mariadb/compare';
+import { quotedName } from '@holdfast/mariadb/sql';
 import type { StoredObject } from '../stored-objects.ts';
 
 export interface CopiedTable extends ComparedTable {

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { messageOf, OperationError, UserError } from '@holdfast/base';
 import { listed, printable } from '@holdfast/base/text';
-import { quotedName, streamRows } from '@holdfast/mariadb';
+import { streamRows } from '@holdfast/mariadb';
 import {
   checksumOf,
   columnOf,
@@ -16,6 +16,7 @@ import {
   type ListedTable,
   type Queryable,
 } from '@holdfast/mariadb/compare';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { connect, type DatabaseTarget } from '../../connection/connect.ts';
 import { ByteSession, OWN_SETTINGS } from '../byte-session.ts';
 import { toBytes } from '../byte-string.ts';

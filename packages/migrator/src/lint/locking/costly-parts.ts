@@ -4,7 +4,8 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { alteredTable, bareStatement } from '../../sql/altered-table.ts';
 import { alterParts, type AlterParts } from './alter-parts.ts';
 import type { CostlyParts } from './lock-advice.ts';

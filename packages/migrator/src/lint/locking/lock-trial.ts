@@ -5,7 +5,8 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { alteredTable, altersTable, optimisesTable } from '../../sql/altered-table.ts';
 import { reasonOf } from '../../connection/connect.ts';
 import {

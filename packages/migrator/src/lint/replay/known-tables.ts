@@ -1,7 +1,8 @@
 /** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { isAccepted, quotedName } from '@holdfast/mariadb';
+import { isAccepted } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { journalTable, leaseTable } from '@holdfast/mariadb/tables';
 import type { KnownTable, TableRows } from './effect.ts';
 

@@ -4,7 +4,7 @@
  * conflicting rows are deleted first.
  */
 
-import { quotedName } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { rowIsReferred, type ErrorSignature } from './error-signature.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 import type { RecordedStatement } from '../recording.ts';

@@ -5,7 +5,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quotedName, refusalNumber } from '@holdfast/mariadb';
+import { refusalNumber } from '@holdfast/mariadb';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { journalTable, leaseTable } from '@holdfast/mariadb/tables';
 import { membersOf } from '../../record/schema-words.ts';
 

@@ -1,1 +1,0 @@
-export { SiteService } from '@holdfast/backup/process';

@@ -1,0 +1,101 @@
+/**
+ * Divides a server's connections between its accounts. The limits of the services and of the declared accounts add up to less than
+ * `max_connections`, so no leak keeps out Holdfast's own work or another service. Pure.
+ */
+import * as z from 'zod';
+import { declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
+import { settingNumber, type DatabaseSettings, type LimitOptions } from '@holdfast/mariadb/options';
+import type { AccountLimit, DatabaseAccounts } from './database-accounts.ts';
+import { MAX_CONNECTIONS, POLICY_KEY } from '../settings/default-settings.ts';
+import { dynamicSettings } from '../settings/restart-settings.ts';
+
+const PER_INSTANCE = 50;
+const PER_DECLARED_ACCOUNT = 20;
+/** Each connection is a thread and a file descriptor, so the scaling bounds raise `max_connections` no further. */
+const MOST_CONNECTIONS = 10_000;
+/** A fifth of the connections, within these bounds, is for the agents, backups, migrations, the ledger and shells. */
+const RESERVED = { least: 10, most: 50 };
+/** A member also has the connections of its replicas and of the heartbeat. */
+const PER_MEMBER = 2;
+
+/** What the servers need to know of the options, by user. It holds only what differs from the defaults, and is usually empty. */
+const policySchema = z.object({
+  /** The connections of the services that need more than `MAX_CONNECTIONS`. */
+  demands: z.record(z.string(), z.number()).optional(),
+  /** The services that log in as the migrator. */
+  migrators: z.array(z.string()).optional(),
+  /** The declared accounts with their statement time limits, in ms. */
+  timeLimits: z.record(z.string(), z.number()).optional(),
+});
+
+type Policy = z.infer<typeof policySchema>;
+
+export interface ServerLimits {
+  readonly maxConnections: number;
+  /** By user. Holdfast's own accounts have no limit. */
+  readonly limits: Readonly<Record<string, AccountLimit>>;
+}
+
+/** Returns what is published to the running servers: the dynamic settings, and the policy as one more entry. */
+export function settingsWithPolicy({
+  services,
+  accounts = [],
+  settings: all,
+}: LimitOptions): DatabaseSettings {
+  const demands = services
+    .map(({ name, maxInstances }) => [serviceUser(name), PER_INSTANCE * maxInstances] as const)
+    .filter(([, demand]) => demand > MAX_CONNECTIONS);
+  const migrators = services
+    .filter(({ changesSchema }) => changesSchema)
+    .map(({ name }) => serviceUser(name));
+  const timeLimits = accounts.map((one) => [declaredUser(one), one.timeLimit] as const);
+  const policy: Policy = {
+    ...(demands.length > 0 && {
+      demands: Object.fromEntries(demands.toSorted(([a], [b]) => (a < b ? -1 : 1))),
+    }),
+    ...(migrators.length > 0 && { migrators: migrators.toSorted() }),
+    ...(timeLimits.length > 0 && { timeLimits: Object.fromEntries(timeLimits) }),
+  };
+  const settings = dynamicSettings(all);
+  return Object.keys(policy).length === 0 ? settings : { ...settings, [POLICY_KEY]: JSON.stringify(policy) };
+}
+
+/** @param settings the published ones */
+export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSettings = {}): ServerLimits {
+  const policy = policySchema.parse(JSON.parse(settings[POLICY_KEY] ?? '{}'));
+  const { migrators = [], timeLimits = {} } = policy;
+  const services = accounts.services.map(({ user }) => user);
+  const demandOf = (users: readonly string[]): number =>
+    users.reduce((sum, user) => sum + (policy.demands?.[user] ?? MAX_CONNECTIONS), 0);
+  const declared = Object.entries(timeLimits);
+  const ofMembers = PER_MEMBER * (accounts.members?.replicas.length ?? 0);
+  const needed = demandOf(services) + PER_DECLARED_ACCOUNT * declared.length + RESERVED.most + ofMembers;
+  const maxConnections =
+    Number(settingNumber(settings['max_connections'] ?? '')) ||
+    Math.min(Math.max(needed, MAX_CONNECTIONS), MOST_CONNECTIONS);
+  const reserved = Math.min(Math.max(Math.floor(maxConnections / 5), RESERVED.least), RESERVED.most);
+  const available = maxConnections - reserved - ofMembers;
+  // MariaDB takes a limit of 0 for none. A desktop client opens several connections, so declared accounts are served first.
+  const each = Math.max(1, Math.min(PER_DECLARED_ACCOUNT, Math.floor(available / 4 / declared.length)));
+  const ofServices = available - each * declared.length;
+  const shareOf = (users: readonly string[]): number =>
+    Math.max(1, Math.floor((ofServices * demandOf(users)) / demandOf(services)));
+  const asMigrator = services.filter((user) => migrators.includes(user));
+  const limits: [string, AccountLimit][] = [
+    ...services.map((user): [string, AccountLimit] => [
+      user,
+      { connections: shareOf([user]), services: [user] },
+    ]),
+    ...declared.map(([user, timeLimit]): [string, AccountLimit] => [
+      user,
+      { connections: each, timeLimit, services: [] },
+    ]),
+  ];
+  // These services share their account with migrations, the ledger and shells. The rest of the reserve stays the administrator's.
+  if (asMigrator.length > 0)
+    limits.push([
+      migratorUser,
+      { connections: shareOf(asMigrator) + Math.floor(reserved / 2), services: asMigrator },
+    ]);
+  return { maxConnections, limits: Object.fromEntries(limits) };
+}

@@ -1,0 +1,21 @@
+/** The names of Holdfast's accounts, and what they may access. */
+export {
+  adminUser,
+  DECLARED_PREFIXES,
+  declaredUser,
+  DRILL_SCHEMA,
+  grantedDatabase,
+  grantPattern,
+  importSchemas,
+  isDeclaredUser,
+  migratorUser,
+  serviceOf,
+  serviceUser,
+  type Account,
+} from '../src/accounts.ts';
+export { makeGroupCertificate } from '../src/group-certificate.ts';
+export {
+  PRIVILEGES_PROCEDURE,
+  SYNC_TABLE_PRIVILEGES,
+  syncTablePrivileges,
+} from '../src/sync-table-privileges.ts';
