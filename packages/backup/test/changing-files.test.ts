@@ -355,7 +355,13 @@ test('the backup process says how recent the files are, and keeps only a volume 
   let unused = [] as string[];
   const bench = new Bench((files) => {
     open += 1;
-    return Promise.resolve(Object.assign(files, { [Symbol.asyncDispose]: async () => void (open -= 1) }));
+    return Promise.resolve(
+      Object.assign(files, {
+        [Symbol.asyncDispose]: async () => {
+          open -= 1;
+        },
+      }),
+    );
   });
   const volumes = {
     ...bench.work.installation.volumes,

@@ -93,9 +93,14 @@ export class S3Server implements AsyncDisposable {
     const { method = '', url: path = '' } = incoming;
     this.requests.push(`${method} ${path}`);
     await this.onRequest(`${method} ${path}`);
-    if (this.behaviour === 'away') return void response.destroy();
-    if (this.behaviour === 'frozen' && method !== 'GET' && method !== 'HEAD')
-      return void response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
+    if (this.behaviour === 'away') {
+      response.destroy();
+      return;
+    }
+    if (this.behaviour === 'frozen' && method !== 'GET' && method !== 'HEAD') {
+      response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
+      return;
+    }
     const headers = this.behaviour === 'careless' ? await this.#withoutCondition(incoming) : incoming.headers;
     const passed = request(this.directEndpoint, { method, path, headers, agent: false }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),

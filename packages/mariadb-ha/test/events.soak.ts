@@ -47,10 +47,9 @@ for (const [topology, differences] of [
 
     // The event is now one of another server id than the first.
     if ((await database.lease()).primary === 'db-1') await switchOver(database);
-    await asMigrator(
-      database,
-      async (migrator) => void (await migrator.query("ALTER EVENT `tick tück` COMMENT 'altered'")),
-    );
+    await asMigrator(database, async (migrator) => {
+      await migrator.query("ALTER EVENT `tick tück` COMMENT 'altered'");
+    });
     database.topology = topology === 'galera' ? 'replication' : 'galera';
     const last = (await database.lease()).primary;
     for (const { id } of database.members.toSorted(
@@ -78,7 +77,9 @@ test('an event whose status no server knows does not run, and the primary says s
     async () => /ALTER EVENT `lost` ENABLE/.test(await warnings()),
   );
   assert.deepEqual(await rowsAt(database, 'db-1', 'SELECT COUNT(*) AS n FROM written'), [{ n: 0 }]);
-  await asMigrator(database, async (migrator) => void (await migrator.query('ALTER EVENT lost ENABLE')));
+  await asMigrator(database, async (migrator) => {
+    await migrator.query('ALTER EVENT lost ENABLE');
+  });
   await until(
     () => `it runs: ${database.logs()}`,
     async () =>

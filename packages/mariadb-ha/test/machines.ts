@@ -12,7 +12,9 @@ const CLIENTS = 254;
 /** Packets sent to this MAC address are lost. */
 const NOBODY = '02:00:00:00:00:00';
 const run = promisify(execFile);
-const ip = async (command: string): Promise<void> => void (await run('ip', command.split(' ')));
+const ip = async (command: string): Promise<void> => {
+  await run('ip', command.split(' '));
+};
 
 const spaceOf = (machine: number | 'switch'): string => `hfdb${process.pid}-${machine}`;
 const cardOf = (machine: number): string => `02:00:00:00:00:${machine.toString(16).padStart(2, '0')}`;

@@ -146,10 +146,9 @@ test('a replica whose position cannot be known is re-cloned', { skip }, () =>
     await untilOnlyPrimaryFlushes(scene);
     // Its agent would record the change within two seconds. Run twice, this statement would add a second index without an error.
     database.agents.get(second)?.kill('SIGSTOP');
-    await asMigrator(
-      database,
-      async (migrator) => void (await migrator.query('ALTER TABLE written ADD INDEX (id)')),
-    );
+    await asMigrator(database, async (migrator) => {
+      await migrator.query('ALTER TABLE written ADD INDEX (id)');
+    });
     const indexes =
       "SELECT COUNT(DISTINCT index_name) FROM information_schema.statistics WHERE table_name = 'written'";
     await until(

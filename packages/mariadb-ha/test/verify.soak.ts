@@ -40,7 +40,9 @@ async function run(id: string, ...statements: string[]): Promise<unknown> {
 
 async function migrate(...statements: string[]): Promise<void> {
   for (const sql of statements)
-    await asMigrator(database, async (migrator) => void (await migrator.query(sql)));
+    await asMigrator(database, async (migrator) => {
+      await migrator.query(sql);
+    });
 }
 
 /** Changes one server, and tells no other. */
@@ -161,10 +163,9 @@ async function findsAndRepairsSecretChanges(): Promise<void> {
     'DROP VIEW rich',
   );
   let found: VerifyResult | undefined;
-  await underWrites(
-    ['UPDATE accounts SET balance = balance + 1 WHERE id = 4243'],
-    async () => void (found = await verify()),
-  );
+  await underWrites(['UPDATE accounts SET balance = balance + 1 WHERE id = 4243'], async () => {
+    found = await verify();
+  });
   assert.equal(found?.state, 'differs');
   assert.deepEqual(
     found.differences

@@ -26,8 +26,9 @@ test('expand leaves the contract, for which no instance waits, and contract appl
     await run(setOf(old));
     const set = setOf({ ...release, 'R__view.sql': 'CREATE OR REPLACE VIEW v AS SELECT id, y FROM a;' });
     const notes: string[] = [];
-    const progress = (event: MigrationProgress): void =>
-      void (event.kind === 'note' && notes.push(event.text));
+    const progress = (event: MigrationProgress): void => {
+      if (event.kind === 'note') notes.push(event.text);
+    };
     const expand = await run(set, { phase: 'expand', shadow, progress });
     assert.deepEqual(
       expand.applied.map(({ file }) => file),
@@ -55,8 +56,9 @@ test('expand leaves the contract, for which no instance waits, and contract appl
 test('without a phase everything is applied in order, with a warning', () =>
   withDatabase(server, async ({ run, rows }) => {
     const notes: string[] = [];
-    const progress = (event: MigrationProgress): void =>
-      void (event.kind === 'note' && notes.push(event.text));
+    const progress = (event: MigrationProgress): void => {
+      if (event.kind === 'note') notes.push(event.text);
+    };
     await run(setOf(release), { progress });
     assert.deepEqual(await rows(columns), [['id'], ['y']]);
     assert.deepEqual(notes, [], 'on an empty database there is no version before');

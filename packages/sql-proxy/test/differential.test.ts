@@ -17,7 +17,9 @@ const SESSIONS = Number(process.env['HOLDFAST_SESSIONS'] ?? inSoak(2_000, 120));
 let proxied: ProxiedServer;
 const BINARY_LOG = ['--log-bin=binlog', '--binlog-format=ROW', '--log-bin-trust-function-creators'];
 const NO_SYNC = ['--sync-binlog=0', '--debug-no-sync'];
-before(async () => void (proxied = await ProxiedServer.start([...BINARY_LOG, ...NO_SYNC])));
+before(async () => {
+  proxied = await ProxiedServer.start([...BINARY_LOG, ...NO_SYNC]);
+});
 after(() => proxied.close());
 
 for (const hasHidingCode of [false, true]) {

@@ -73,7 +73,9 @@ export class SimulatedMachine {
       writer: async () => this.writer,
       claim: {
         read: async () => this.claim,
-        write: async (text: string) => void (this.claim = text),
+        write: async (text: string) => {
+          this.claim = text;
+        },
         host: async () => ({ boot: this.clocks.boot(), device: '1' }),
       },
       seed: async () => 'seed',

@@ -273,7 +273,10 @@ export class SitesStory {
    */
   async #hit(victim: Site, step: number, harm: () => void, downtime: number): Promise<boolean> {
     let left = step;
-    victim.store.onChange = () => void (left-- === 0 && harm());
+    victim.store.onChange = () => {
+      left -= 1;
+      if (left === -1) harm();
+    };
     const isStored = await this.#replica.request(false);
     await this.#until(() => left < 0 || !isOpen(this.#replica.promotion));
     const wasHit = left < 0;
@@ -290,8 +293,12 @@ export class SitesStory {
     const harm = this.#random.pick([
       () => victim.kill(),
       () => victim.cutPower(),
-      () => void (victim.store.state = 'away'),
-      () => void (victim.store.state = 'lossy'),
+      () => {
+        victim.store.state = 'away';
+      },
+      () => {
+        victim.store.state = 'lossy';
+      },
     ]);
     await this.#hit(
       victim,
@@ -317,7 +324,9 @@ export class SitesStory {
   async 'granted late'(): Promise<void> {
     const former = this.#primary;
     const next = this.#replica;
-    former.store.onChange = () => void (former.machine.database.data.position && former.freeze(true));
+    former.store.onChange = () => {
+      if (former.machine.database.data.position) former.freeze(true);
+    };
     assert.ok(await next.request(false));
     await this.#until(() => !isOpen(next.promotion));
     assert.match(next.promotion?.ended?.reason ?? '', /does not respond/);
@@ -407,7 +416,9 @@ export class SitesStory {
   async abandoned(): Promise<void> {
     const former = this.#primary;
     const next = this.#replica;
-    next.store.onChange = () => void (former.takesWrites || next.kill());
+    next.store.onChange = () => {
+      if (!former.takesWrites) next.kill();
+    };
     assert.ok(await next.request(false));
     await sleep(45_000);
     assert.match(former.status?.problem ?? '', /no site takes writes.*holdfast site promote$/);

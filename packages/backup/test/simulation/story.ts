@@ -214,7 +214,10 @@ export class Story {
   /** Kills the backup process at a step of a base backup, or of the retention that follows it. */
   async kill(): Promise<void> {
     let steps = this.#between(1, 14);
-    this.#store.onChange = () => void ((steps -= 1) === 0 && this.#machine.kill());
+    this.#store.onChange = () => {
+      steps -= 1;
+      if (steps === 0) this.#machine.kill();
+    };
     void this.#machine.ask('takeBase');
     await this.#work();
     this.#store.onChange = () => undefined;
@@ -272,7 +275,11 @@ export class Story {
     }
     const merger = new SimulatedProcess();
     let steps = this.#random.pick([Infinity, this.#between(1, 4), this.#between(5, RANGE_ENTRIES)]);
-    this.#store.onChange = () => void (merger.isAlive &&= (steps -= 1) > 0);
+    this.#store.onChange = () => {
+      if (!merger.isAlive) return;
+      steps -= 1;
+      merger.isAlive = steps > 0;
+    };
     const { signal } = this.#machine.work;
     const merge = (): Promise<void> => mergeRange(this.#machine.open(), 'shop', range, signal);
     this.#time.after(0, () => merge().finally(() => (merger.isAlive = false)), merger);

@@ -172,7 +172,9 @@ function survivesFaults(place: Place & { readonly endpoint: string }): void {
     let isOpen = false;
     const own = new URL(place.endpoint);
     await using proxy = await faultyProxy(own.origin, (request) => (isOpen ? faultOf(request) : undefined));
-    const sleep = async (ms: number): Promise<void> => void (waited += ms);
+    const sleep = async (ms: number): Promise<void> => {
+      waited += ms;
+    };
     const endpoint = proxy.endpoint + own.pathname;
     const store = await openStore({ ...place, endpoint }, place.env, {
       work: { signal, progress: () => undefined },
@@ -190,7 +192,8 @@ function survivesFaults(place: Place & { readonly endpoint: string }): void {
     let elapsed = (): number => 0;
     const faultOf = (request: Received): Fault | undefined => {
       if (sizes.length > 0 && elapsed() < 300_000) return 'throttled';
-      return void (isPart(request) && sizes.push(request.body.length));
+      if (isPart(request)) sizes.push(request.body.length);
+      return;
     };
     await withFaults(faultOf, async (store, waited) => {
       elapsed = waited;

@@ -39,7 +39,10 @@ export async function serve(respond: (request: Received) => Response | Promise<R
       body: await buffer(incoming),
     };
     const { status = 200, headers: own, body = '', cutAt } = await respond(request);
-    if (cutAt === -1) return void outgoing.destroy();
+    if (cutAt === -1) {
+      outgoing.destroy();
+      return;
+    }
     outgoing.writeHead(status, { 'content-length': Buffer.byteLength(body), ...own });
     if (cutAt === undefined) outgoing.end(body);
     else outgoing.write(Buffer.from(body).subarray(0, cutAt), () => outgoing.destroy());

@@ -141,10 +141,15 @@ test('an interrupted request is retried, and a store that stays unreachable is n
   });
   const store = await inS3(`${BUCKET}/cut`);
   let count = 0;
-  s3.onRequest = () => void (s3.behaviour = (count += 1) === 1 ? 'away' : 'correct');
+  s3.onRequest = () => {
+    count += 1;
+    s3.behaviour = count === 1 ? 'away' : 'correct';
+  };
   assert.equal(await store.create('x', Buffer.from('x')), true);
   assert.ok(count > 1);
-  s3.onRequest = () => void (s3.behaviour = 'away');
+  s3.onRequest = () => {
+    s3.behaviour = 'away';
+  };
   await assert.rejects(
     store.read('x'),
     /s3:\/\/backups\/cut cannot be reached at 127\.0\.0\.1:\d+ \(ECONNRESET\)/,

@@ -49,7 +49,9 @@ test("a replica's check is held only while the proxy's verdict is right and undi
 test("the primary's check is held only while it is undisputed, and tells the state after the wait", async () => {
   const member = {
     untilPrimary: async () => undefined,
-    whileResting: async () => void (member.acceptsWrites = false),
+    whileResting: async () => {
+      member.acceptsWrites = false;
+    },
     acceptsWrites: true as boolean,
     proxies: new ProxyRoutes(() => 0),
     coWriter: 'down',

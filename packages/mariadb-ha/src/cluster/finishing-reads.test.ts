@@ -110,7 +110,9 @@ test('a connection that is never idle does not stay for good', async () => {
   const busy: FakeConnection = { began: -1 };
   const server = new FormerPrimary(busy);
   await server.switchOver();
-  const beginAnother = (): void => void (busy.began = server.now);
+  const beginAnother = (): void => {
+    busy.began = server.now;
+  };
   assert.deepEqual(await server.after(READ_TIMING.furtherStatements, beginAnother), []);
   assert.deepEqual(await server.after(READ_TIMING.poll, beginAnother), [0]);
 });

@@ -12,7 +12,11 @@ class DuringMigration {
   now = 0;
   isStopping = false;
   readonly #gate = new SwitchoverGate({
-    keeper: { change: async (change: LeaseChange) => void (this.lease = { ...this.lease, ...change }) },
+    keeper: {
+      change: async (change: LeaseChange) => {
+        this.lease = { ...this.lease, ...change };
+      },
+    },
     isStopping: () => this.isStopping,
     clock: () => this.now,
   } as unknown as GateDependencies);

@@ -169,7 +169,9 @@ for (const [step, isSlow] of [
       over.abort();
       return true;
     };
-    const onPoll = (): void => void (polls += 1);
+    const onPoll = (): void => {
+      polls += 1;
+    };
     const member = memberWith({
       lease: () => PROMOTING,
       run: async () => undefined,

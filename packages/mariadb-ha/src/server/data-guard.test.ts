@@ -17,7 +17,12 @@ async function guarded(t: TestContext, record?: DataStamp) {
   const world = { record, lsn: 1, isReadOnly: false, isKilled: false };
   const guard = new DataGuard({
     folder,
-    records: { read: async () => world.record, write: async (next) => void (world.record = next) },
+    records: {
+      read: async () => world.record,
+      write: async (next) => {
+        world.record = next;
+      },
+    },
     process: { run: { failures: 0, readyAt: 0 }, signal: () => (world.isKilled = true) },
     async query(sql) {
       world.isReadOnly ||= sql.includes('read_only');

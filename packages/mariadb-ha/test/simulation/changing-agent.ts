@@ -99,7 +99,10 @@ export class ChangingAgent extends SimulatedAgent {
       },
       allows: async () => true,
       pendingRestore: () => onFiles(() => this.restored?.log.at(-1)?.restore),
-      abandonRestore: () => onFiles(() => void (this.restored = undefined)),
+      abandonRestore: () =>
+        onFiles(() => {
+          this.restored = undefined;
+        }),
       swapInRestore: () => onFiles(() => this.swapInRestore()),
       repair: { isActive: false, reconcile: () => false },
       installRepair: async () => undefined,
@@ -163,7 +166,9 @@ export class ChangingAgent extends SimulatedAgent {
         history: this.data.history,
         epoch: this.data.epoch,
       }),
-      stamp: async (_history: string, epoch: number) => void (this.data.epoch = epoch),
+      stamp: async (_history: string, epoch: number) => {
+        this.data.epoch = epoch;
+      },
       connect: () => connectToNode(own(), this.#context),
     };
     const server: Pick<GaleraServer, 'tablesFingerprint' | 'position' | 'run' | 'cloneFrom'> = {

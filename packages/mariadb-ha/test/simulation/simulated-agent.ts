@@ -195,7 +195,9 @@ export class SimulatedAgent {
       agreement: async () => ({ kind: 'agrees' }),
       isStopping: () => false,
       hasUncomparedValues: async () => false,
-      withdrawn: async () => void (await Promise.all([proxies.withdrawn(), feed.withdrawn()])),
+      withdrawn: async () => {
+        await Promise.all([proxies.withdrawn(), feed.withdrawn()]);
+      },
       clients: feed,
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),
@@ -280,7 +282,9 @@ export class SimulatedAgent {
       },
       relaxed: {
         read: async () => dataNow().relaxedRun,
-        write: async (run) => void (dataNow().relaxedRun = run),
+        write: async (run) => {
+          dataNow().relaxedRun = run;
+        },
         clear: async () => {
           if (dataNow().relaxedRun !== undefined) dataNow().sync('log');
           dataNow().relaxedRun = undefined;

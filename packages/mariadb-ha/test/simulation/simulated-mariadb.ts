@@ -119,8 +119,10 @@ export class SimulatedMariadb {
   write(connection: number, tell: (outcome: Outcome) => void, make: (sequence: number) => Transaction): void {
     if (this.isReadOnly) return tell('refused');
     // The write waits until the disk has space.
-    if (this.data.isFull)
-      return void this.#about.time.after(POLL, () => this.write(connection, tell, make), this.process);
+    if (this.data.isFull) {
+      this.#about.time.after(POLL, () => this.write(connection, tell, make), this.process);
+      return;
+    }
     const transaction = make(this.data.log.length + 1);
     this.data.willCommit(this.isRelaxed);
     this.data.log.push(transaction);
@@ -164,8 +166,10 @@ export class SimulatedMariadb {
 
   /** Waits for the writes in progress. */
   refuseWrites(then: () => void): void {
-    if (this.#waiting.length > 0)
-      return void this.#about.time.after(POLL, () => this.refuseWrites(then), this.process);
+    if (this.#waiting.length > 0) {
+      this.#about.time.after(POLL, () => this.refuseWrites(then), this.process);
+      return;
+    }
     this.isReadOnly = true;
     then();
   }
@@ -290,8 +294,10 @@ export class SimulatedMariadb {
     reader.onWay.push({ transactions: this.data.log.slice(from, to), isAcknowledged });
     const arrive = (): void => {
       if (!reader.isOpen) return;
-      if (!this.#about.isReached(this.number, reader.replica.number))
-        return void time.after(50, arrive, time.world);
+      if (!this.#about.isReached(this.number, reader.replica.number)) {
+        time.after(50, arrive, time.world);
+        return;
+      }
       time.after(0, () => reader.replica.#receive(this, reader), reader.replica.process);
     };
     time.after(latency(), arrive, time.world);
@@ -301,8 +307,10 @@ export class SimulatedMariadb {
   #receive(from: SimulatedMariadb, reader: Reader): void {
     if (!reader.isOpen || this.#reads !== reader) return;
     // The replica waits until the disk has space, and acknowledges nothing until then.
-    if (this.data.isFull)
-      return void this.#about.time.after(POLL, () => this.#receive(from, reader), this.process);
+    if (this.data.isFull) {
+      this.#about.time.after(POLL, () => this.#receive(from, reader), this.process);
+      return;
+    }
     const { transactions = [], isAcknowledged = false } = reader.onWay.shift() ?? {};
     this.data.relay.push(...transactions);
     this.#apply();
@@ -311,7 +319,10 @@ export class SimulatedMariadb {
     const { time, latency } = this.#about;
     const arrive = (): void => {
       if (!reader.isOpen) return;
-      if (!this.#about.isReached(this.number, from.number)) return void time.after(50, arrive, time.world);
+      if (!this.#about.isReached(this.number, from.number)) {
+        time.after(50, arrive, time.world);
+        return;
+      }
       time.after(0, () => from.#acknowledge(reader, last), from.process);
     };
     time.after(latency(), arrive, time.world);
@@ -332,8 +343,10 @@ export class SimulatedMariadb {
 
   #applyNow(): void {
     if (!this.applies || this.data.relay.length === 0) return;
-    if (this.isBusy || this.data.isFull)
-      return void this.#about.time.after(20, () => this.#applyNow(), this.process);
+    if (this.isBusy || this.data.isFull) {
+      this.#about.time.after(20, () => this.#applyNow(), this.process);
+      return;
+    }
     this.data.willCommit(this.isRelaxed);
     for (const transaction of this.data.relay) {
       if (transaction.sequence !== this.data.log.length + 1) {

@@ -164,11 +164,17 @@ function wire(
   const onWay: (() => void)[] = [];
   const arrived: (() => void)[] = [];
   const arrive = (): void => {
-    if (isCut(direction)) return void time.after(RETRANSMIT, arrive, time.world);
+    if (isCut(direction)) {
+      time.after(RETRANSMIT, arrive, time.world);
+      return;
+    }
     for (const act of onWay.splice(0)) {
       arrived.push(act);
       handOver(() => arrived.shift()?.());
     }
   };
-  return (act) => void (onWay.push(act) === 1 && time.after(latency(), arrive, time.world));
+  return (act) => {
+    onWay.push(act);
+    if (onWay.length === 1) time.after(latency(), arrive, time.world);
+  };
 }

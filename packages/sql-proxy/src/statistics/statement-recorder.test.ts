@@ -17,7 +17,9 @@ function recording() {
   const recorder = new StatementRecorder({
     version: 'a',
     examine: () => Promise.resolve({ plan: [], rows: ++world.examined, isEstimated: false }),
-    report: (_, { statements }) => void (world.reported = [...statements]),
+    report: (_, { statements }) => {
+      world.reported = [...statements];
+    },
     clock: () => world.now,
     random: () => random.next(),
   });
