@@ -2,11 +2,7 @@
 import { createConnection } from 'mysql2/promise';
 import { abortable, messageOf, OperationError } from '@holdfast/base';
 import type { ProgramStreams, SqlAccess } from '@holdfast/client/database';
-import {
-  closeConnection,
-  connectionOptions,
-  parseConnectionUrl,
-} from '@holdfast/mariadb';
+import { closeConnection, connectionOptions, parseConnectionUrl } from '@holdfast/mariadb';
 import { syncTablePrivileges } from '@holdfast/mariadb/accounts';
 
 /** The read address leads to the primary when there is no replica, so the session itself refuses writes. */
