@@ -26,7 +26,9 @@ export const replay: Bench = {
   title: 'reading and deleting the log of a busy day, with 50 ms for each request',
   async run(progress) {
     let latency = 0;
-    await using mock = await s3Mock('R2', async () => void (latency > 0 && (await delay(latency))));
+    await using mock = await s3Mock('R2', async () => {
+      if (latency > 0) await delay(latency);
+    });
     const store = await openStore({ to: 's3://backups', endpoint: mock.endpoint }, CREDENTIALS);
     const archive = new Archive(store, { identities: [], recipients: [] });
     progress(`writing ${ENTRIES} entries`);

@@ -58,13 +58,19 @@ function oneAssignment(context: Context): Visitors {
 /** Forbids `return void f()` and `void (a = b)`, which hide a statement in an expression. `void f()` may still mark a floating promise. */
 function noHiddenStatement(context: Context): Visitors {
   const message = 'Write this as a statement.';
-  const statements = ['AssignmentExpression', 'AwaitExpression', 'ConditionalExpression', 'LogicalExpression'];
+  const statements = [
+    'AssignmentExpression',
+    'AwaitExpression',
+    'ConditionalExpression',
+    'LogicalExpression',
+  ];
   return {
     ReturnStatement(node) {
       if (node.argument?.operator === 'void') context.report({ node, message });
     },
     UnaryExpression(node) {
-      if (node.operator === 'void' && statements.includes(node.argument?.type ?? '')) context.report({ node, message });
+      if (node.operator === 'void' && statements.includes(node.argument?.type ?? ''))
+        context.report({ node, message });
     },
   };
 }

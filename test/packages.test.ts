@@ -154,7 +154,11 @@ test('an import past an entry point, of an undeclared package or of test code is
 
 test("the linter applies the project's own rules", () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-lint-'));
-  const rules = { 'holdfast/package-imports': 'error', 'holdfast/one-assignment': 'error', 'holdfast/no-hidden-statement': 'error' };
+  const rules = {
+    'holdfast/package-imports': 'error',
+    'holdfast/one-assignment': 'error',
+    'holdfast/no-hidden-statement': 'error',
+  };
   const config = {
     categories: { correctness: 'off' },
     jsPlugins: [join(ROOT, 'scripts/lint-rules.ts')],

@@ -73,7 +73,9 @@ test('the images build for arm64, and their programs start', async () => {
       ),
     );
     const container = await run('buildah', 'from', '--pull-never', '--platform=linux/arm64', image);
-    resources.defer(async () => void (await run('buildah', 'rm', container)));
+    resources.defer(async () => {
+      await run('buildah', 'rm', container);
+    });
     const inside = (line: string): Promise<string> =>
       run('buildah', 'run', container, '--', 'sh', '-c', line);
     assert.equal(await inside('node -p process.arch'), 'arm64');

@@ -38,7 +38,9 @@ export async function holdClusters(env: NodeJS.ProcessEnv, most: number): Promis
   return {
     count: pool.length,
     env: { HOLDFAST_CLUSTER_POOL: JSON.stringify(pool) },
-    [Symbol.asyncDispose]: async () => void (await Promise.all(owners.map(release))),
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(owners.map(release));
+    },
   };
 }
 

@@ -166,7 +166,9 @@ test('a restore that is killed changes nothing, and retention waits for one that
   await order(app, 2);
   for (const step of [/^GET .*mbstream/, /^PUT .*\/restore\//]) {
     const restoring = app.start(['restore', '--to', time, '--yes']);
-    s3.onRequest = (line) => void (step.test(line) && restoring.signal('SIGKILL'));
+    s3.onRequest = (line) => {
+      if (step.test(line)) restoring.signal('SIGKILL');
+    };
     assert.equal((await restoring.result).code, null);
     assert.equal(await idsIn(app), '1,2');
   }

@@ -17,7 +17,10 @@ let requests = 0;
 async function visit(response: ServerResponse, user: string | undefined): Promise<void> {
   if (version === 'slow') await delay(1_500);
   if (version === 'crashing' && user === undefined && requests === 20) process.exit(1);
-  if (++requests % Number(FAILS) === 0) return void response.writeHead(500).end(JSON.stringify({ version }));
+  if (++requests % Number(FAILS) === 0) {
+    response.writeHead(500).end(JSON.stringify({ version }));
+    return;
+  }
   const visits = user && (await sessions.update(user, (before = 0) => before + 1));
   response.end(JSON.stringify({ version, visits }));
 }
@@ -26,8 +29,14 @@ const server = createServer(
   sessions.serve(async ({ url = '' }, response, session) => {
     response.setHeader('cache-control', 'no-store');
     if (url.endsWith('/visit')) return visit(response, url.startsWith('/notes') ? session?.user : undefined);
-    if (url === script) return void response.end(`document.title += ' ${version}'`);
-    if (url.endsWith('.js') || version === `without ${url}`) return void response.writeHead(404).end();
+    if (url === script) {
+      response.end(`document.title += ' ${version}'`);
+      return;
+    }
+    if (url.endsWith('.js') || version === `without ${url}`) {
+      response.writeHead(404).end();
+      return;
+    }
     response
       .setHeader('content-type', 'text/html')
       .end(`<title>${version}</title><script src="${script}"></script>`);

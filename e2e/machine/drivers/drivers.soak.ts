@@ -45,7 +45,10 @@ database: { topology: ${topology}, memory: 64Mi }
 
 /** Another buffer pool restarts a single server, or all servers in turn. Most changes of several servers are switchovers. */
 async function change(app: AppFolder, topology: string, n: number): Promise<void> {
-  if (topology !== 'single' && n % 25 !== 1) return void (await app.must('database', 'switchover'));
+  if (topology !== 'single' && n % 25 !== 1) {
+    await app.must('database', 'switchover');
+    return;
+  }
   await app.write('holdfast.yaml', `${file(topology).replace('64Mi', `${65 + n}Mi`)}router: { port: 0 }\n`);
   const before = serverPids(app);
   await app.must('up', '--detach');

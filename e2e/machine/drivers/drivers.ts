@@ -105,7 +105,10 @@ export class RunningDriver {
   #note(line: string): void {
     const [, n, outcome = ''] = /^(\d+) (ok$|error .*)/.exec(line) ?? [];
     if (n === undefined) return;
-    if (outcome !== 'ok') return void this.failures.push({ n: Number(n), text: outcome });
+    if (outcome !== 'ok') {
+      this.failures.push({ n: Number(n), text: outcome });
+      return;
+    }
     this.committed.push(Number(n));
     this.longestPause = Math.max(this.longestPause, performance.now() - this.#lastCommit);
     this.#lastCommit = performance.now();

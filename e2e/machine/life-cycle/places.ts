@@ -59,7 +59,9 @@ export async function onMachine(
     get program() {
       return installed;
     },
-    upgrade: async () => void (installed = program),
+    upgrade: async () => {
+      installed = program;
+    },
     env: { PATH, TMPDIR: process.env['TMPDIR'], HOME: dirname(folder.path), ...bucket?.env },
     endpoint: bucket?.endpoint,
     flags: '',

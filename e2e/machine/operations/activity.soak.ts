@@ -28,7 +28,9 @@ async function started(t: TestContext, topology: string): Promise<[AppFolder, Sh
     run: (...words) => app.run(words, 300_000),
     release: (release) =>
       app.write('holdfast.yaml', shopFile(topology, PROCESS, release)).then(() => shop.run('up', '--detach')),
-    show: (text) => void (process.env['SHOW_OUTPUT'] && console.log(text)),
+    show: (text) => {
+      if (process.env['SHOW_OUTPUT']) console.log(text);
+    },
   };
   return [app, shop];
 }

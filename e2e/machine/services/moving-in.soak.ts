@@ -71,7 +71,9 @@ test('a volume stays as it is if an import fails, is interrupted or leads out of
   await assert.rejects(importVolume({ ...target, env }, transfer), /nothing was copied: .*missing/);
 
   let sent = 0;
-  const onBytes = (bytes: number): void => void ((sent += bytes) > 2e6 && interrupt.abort());
+  const onBytes = (bytes: number): void => {
+    if ((sent += bytes) > 2e6) interrupt.abort();
+  };
   await assert.rejects(importVolume(target, { ...transfer, folder: 'files/a b', onBytes }), {
     name: 'OperationError',
   });

@@ -99,9 +99,11 @@ describe('two single servers with an encrypted archive', () => {
 
   before(
     async () =>
-      void ({ east, west, url, s3 } = await startSites(resources, ['single', 'single'], {
+      {
+{ east, west, url, s3 } = await startSites(resources, ['single', 'single'], {
         encrypt: [ageKey().recipient],
-      })),
+      });
+},
   );
   after(() => resources.disposeAsync());
 

@@ -14,7 +14,12 @@ test('gives up at the timeout, also in the middle of a pause', async () => {
 
 test('makes exactly one attempt when the signal is already aborted', async () => {
   let attempts = 0;
-  await pollUntil(() => void attempts++, { interval: 3_600_000, signal: AbortSignal.abort() });
+  await pollUntil(
+    () => {
+      attempts++;
+    },
+    { interval: 3_600_000, signal: AbortSignal.abort() },
+  );
   assert.equal(attempts, 1);
 });
 

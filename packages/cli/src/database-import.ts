@@ -80,7 +80,9 @@ export async function databaseImport(
   const { replace, dryRun, database, allowNoPrimaryKey, keepSettings } = options;
   const check: ImportRequest['check'] = server && ((own) => server.checkSettings(own, keepSettings === true));
   const request = { source, name, check, compare, replace, dryRun, database, allowNoPrimaryKey };
-  const onBytes = (count: number): void => void (progress.bytes += count);
+  const onBytes = (count: number): void => {
+    progress.bytes += count;
+  };
   const run = async (): Promise<ImportResult> =>
     bytes === undefined
       ? ((await importInitialData(client, { replace, dryRun, allowNoPrimaryKey, onBytes }, target)) ??

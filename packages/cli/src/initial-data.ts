@@ -10,7 +10,9 @@ import { TransferProgress } from './display/transfer-progress.ts';
 export async function loadInitialData(given: Target, context: CommandContext): Promise<void> {
   using progress = new TransferProgress(context.stderr, 'reading the initial data', undefined);
   const target = { ...given, notify: progress.say };
-  const onBytes = (count: number): void => void (progress.bytes += count);
+  const onBytes = (count: number): void => {
+    progress.bytes += count;
+  };
   const result = await importInitialData(await connect(target), { onBytes }, target).catch(
     (cause: unknown) => {
       const text = `${messageOf(cause)}\nNo service starts without the initial data. To try again, repeat this command, or run: holdfast database import --initial-data${targetFlags(target)}`;

@@ -25,7 +25,9 @@ export async function transferVolume(
     throw new UserError('--instance must be a number from 1');
   const instance = options.instance === undefined ? undefined : Number(options.instance);
   using progress = new TransferProgress(context.stderr, `${direction}ing`);
-  const onBytes = (bytes: number): void => void (progress.bytes += bytes);
+  const onBytes = (bytes: number): void => {
+    progress.bytes += bytes;
+  };
   const target = { ...targetOf(options, context), notify: progress.say };
   if (direction === 'export')
     await keepPrivate(target, { kind: 'folder', path: resolve(context.cwd, folder) });

@@ -1,18 +1,7 @@
 /** Describes a log whose state in the database does not extend what was signed. Pure. */
 import { OperationError } from '@holdfast/base';
 import { counted } from '@holdfast/base/text';
-
-export interface Divergence {
-  readonly log: string;
-  /** The number of entries that were signed or acknowledged. */
-  readonly had: number;
-  /** The number of entries in the database. */
-  readonly has: number;
-  /** The time of the last entry in the database. */
-  readonly time?: string | undefined;
-  /** Its tables contradict each other, so there is no state that it could continue from. */
-  readonly isDamaged: boolean;
-}
+import type { Divergence } from './client/divergence.ts';
 
 /** A log was truncated or altered. Only an operator can decide how to continue. */
 export class LogChanged extends OperationError {}

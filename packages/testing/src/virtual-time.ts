@@ -62,7 +62,9 @@ export class VirtualTime implements Disposable {
   constructor() {
     const set = (act: () => void, ms = 0): Timer => {
       let event = this.after(ms, act);
-      const stop = (): void => void (event.isOver = true);
+      const stop = (): void => {
+        event.isOver = true;
+      };
       const refresh = (): void => {
         stop();
         event = this.after(ms, act);

@@ -38,7 +38,10 @@ function listen({ spec }: Of<'Service'>, addresses: readonly string[]): Balancer
   let turn = 0;
   const server = createServer((client) => {
     const target = balancer.registered[turn++ % balancer.registered.length];
-    if (target === undefined) return void client.destroy();
+    if (target === undefined) {
+      client.destroy();
+      return;
+    }
     const pod = connect(target);
     for (const [from, to] of [
       [client, pod],

@@ -39,7 +39,9 @@ async function start(commandFor: (port: number) => readonly string[], env: objec
     stdio: 'ignore',
   } as const;
   const child = spawn('setpriv', ['--pdeathsig=KILL', ...commandFor(port)], options);
-  resources.defer(async () => void (child.kill('SIGKILL') && (await once(child, 'exit'))));
+  resources.defer(async () => {
+    if (child.kill('SIGKILL')) await once(child, 'exit');
+  });
   const url = `http://127.0.0.1:${port}`;
   await until(
     () => `${commandFor(port)[0]} responds`,

@@ -27,7 +27,9 @@ export function serve(methods: object, maxCallBytes?: number): Server {
       if (argument === 'signal') return gone;
       if (argument === 'stream') return decodeStream(() => receive(messages));
       if (argument !== 'callback') return argument.value;
-      return (value: unknown) => void (isRunning && output.write(encode(['callback', index, { value }])));
+      return (value: unknown) => {
+        if (isRunning) output.write(encode(['callback', index, { value }]));
+      };
     });
     const run = async (): Promise<unknown> => {
       const method = known.get(name);

@@ -26,7 +26,9 @@ export class StepProgress implements Disposable {
     this.#timer = setInterval(draw, stderr.isTTY ? TERMINAL_INTERVAL : LOG_INTERVAL).unref();
   }
 
-  readonly show = (step: string): void => void (this.#step = step);
+  readonly show = (step: string): void => {
+    this.#step = step;
+  };
 
   /** Erases the line until the next step. */
   pause(): void {

@@ -35,7 +35,9 @@ export function ActionDialog({ first, onClose }: { first: Action; onClose: () =>
         (failure: unknown) => ({ error: messageOf(failure) }),
       )
       .then((outcome) => isCurrent && setResult({ of: action, ...outcome }));
-    return () => void (isCurrent = false);
+    return () => {
+      isCurrent = false;
+    };
   }, [action]);
   const run = (event: Event): void => {
     event.preventDefault();

@@ -52,7 +52,9 @@ function Page(): VNode {
   const { value: snapshot, error } = usePoll('snapshot', 1_000, () => request<Snapshot>('snapshot'));
   const [action, setAction] = useState<Action>();
   const name = snapshot?.status.name ?? 'Holdfast';
-  useEffect(() => void (document.title = `${view.name} · ${name}`), [view, name]);
+  useEffect(() => {
+    document.title = `${view.name} · ${name}`;
+  }, [view, name]);
   const propose = snapshot?.allowsActions === true && error === undefined ? setAction : undefined;
   return (
     <>

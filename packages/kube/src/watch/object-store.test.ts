@@ -44,7 +44,10 @@ test('a listener that replays the notifications ends up with the same objects', 
     fc.property(fc.array(list), (lists) => {
       const store = new ObjectStore<KubeObject>(() => assert.fail());
       const copy = new Map<string, KubeObject>();
-      store.onChange((key, now) => void (now === undefined ? copy.delete(key) : copy.set(key, now)));
+      store.onChange((key, now) => {
+        if (now === undefined) copy.delete(key);
+        else copy.set(key, now);
+      });
       for (const one of lists) store.replaceAll(one.map(([name, version]) => object(name, version)));
       const sorted = (objects: Iterable<KubeObject>): string[] =>
         [...objects].map(({ metadata }) => `${metadata.name}${metadata.resourceVersion ?? ''}`).sort();

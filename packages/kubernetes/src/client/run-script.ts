@@ -27,7 +27,9 @@ export async function runScript(
   const id = randomBytes(12).toString('hex');
   const codes = [] as number[];
   const over = new AbortController();
-  const onMark = (code: number): void => void (codes.push(code) === 2 && over.abort());
+  const onMark = (code: number): void => {
+    if (codes.push(code) === 2) over.abort();
+  };
   const mark = `printf '\\036${id}%0${CODE_DIGITS}d' $code`;
   await exec(`${script}\ncode=$?; ${mark}; ${mark} >&2; ${linger}`, {
     ...streams,

@@ -41,8 +41,10 @@ export function clusterSecrets(cluster: Cluster): SecretStore {
     set: async (name, key, value) => {
       const data = { [key]: value.toString('base64') };
       const labels = { [SECRET_LABEL]: 'true' };
-      if ((await findOwn(name)) !== undefined)
-        return void (await client.mergePatch(type, { namespace, name }, { metadata: { labels }, data }));
+      if ((await findOwn(name)) !== undefined) {
+        await client.mergePatch(type, { namespace, name }, { metadata: { labels }, data });
+        return;
+      }
       const create = (): Promise<unknown> =>
         client.create(manifest('v1 Secret', name, { namespace, labels }, { type: 'Opaque', data }));
       // Secrets are set before the first deployment. A user who has the namespace may not be allowed to create one.

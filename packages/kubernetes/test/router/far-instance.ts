@@ -8,7 +8,9 @@ const MAIN = fileURLToPath(new URL('far-instance-main.ts', import.meta.url));
 /** The address range for benchmarking network devices (RFC 2544). */
 const NETWORK = `198.18.${process.pid % 250}`;
 const run = promisify(execFile);
-const ip = async (...args: string[]): Promise<void> => void (await run('ip', args));
+const ip = async (...args: string[]): Promise<void> => {
+  await run('ip', args);
+};
 
 export class FarInstance {
   readonly name: string;

@@ -33,7 +33,10 @@ export class ServiceAddress {
 
   #forward(client: Socket): void {
     const host = this.routers[(this.#turn += 1) % this.routers.length];
-    if (host === undefined) return void client.destroy();
+    if (host === undefined) {
+      client.destroy();
+      return;
+    }
     const router = connect({ host, port: this.#target });
     for (const [from, to] of [
       [client, router],

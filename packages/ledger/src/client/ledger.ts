@@ -1,6 +1,6 @@
 /** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/guides/ledger.md. */
 import { sleep } from '@holdfast/base';
-import type { Divergence } from '../divergence.ts';
+import type { Divergence } from './divergence.ts';
 import type { Entry, Receipt } from '../entry.ts';
 import type { NewEntry } from '../new-entry.ts';
 import { Appender } from './appender.ts';

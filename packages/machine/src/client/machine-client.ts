@@ -145,7 +145,9 @@ export class MachineClient implements AppClient {
   }
 
   async database(): Promise<DatabaseClient> {
-    const rerunMigrations = async (): Promise<void> => void (await this.migrate());
+    const rerunMigrations = async (): Promise<void> => {
+      await this.migrate();
+    };
     return (await import('./database.ts')).machineDatabase(this.location, this.#target, rerunMigrations);
   }
 

@@ -276,7 +276,10 @@ async function writeKey(
   saved: ApplicationState | null,
   named: readonly string[],
 ): Promise<void> {
-  if (saved === null) return void (await generatedSecret(state, KEY_SEED, KEY_SEED_BYTES));
+  if (saved === null) {
+    await generatedSecret(state, KEY_SEED, KEY_SEED_BYTES);
+    return;
+  }
   const { seed, former } = keyFiles(state);
   await writeSecret(former, (saved.formerKeys ?? []).join('\n'));
   await writeSecret(seed, saved.key);

@@ -75,9 +75,14 @@ export class MetricsListener {
 
   async #respond({ url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     const given = /^Bearer (.+)$/i.exec(headers.authorization ?? '')?.[1] ?? '';
-    if (!isSameSecret(given, await this.#token()))
-      return void response.writeHead(401, { 'www-authenticate': 'Bearer' }).end();
-    if (url.split('?')[0] !== '/metrics') return void response.writeHead(404).end();
+    if (!isSameSecret(given, await this.#token())) {
+      response.writeHead(401, { 'www-authenticate': 'Bearer' }).end();
+      return;
+    }
+    if (url.split('?')[0] !== '/metrics') {
+      response.writeHead(404).end();
+      return;
+    }
     const { text } = await this.#read();
     response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text);
   }

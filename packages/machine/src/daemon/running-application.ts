@@ -179,7 +179,9 @@ function controlOf(
     // Any earlier, the former file's command would run while the new file restarts the database.
     await controller.want(app, {
       hasNewCode,
-      onAccepted: () => void (retriesMigrations && platform.retryMigrations()),
+      onAccepted: () => {
+        if (retriesMigrations) platform.retryMigrations();
+      },
     });
   };
   return {

@@ -28,7 +28,9 @@ function scene(topology = 'replication') {
     interrupted: new AbortController().signal,
   } as unknown as ActiveDrill;
   const disk = {
-    lose: async () => void (world.losses += 1),
+    lose: async () => {
+      world.losses += 1;
+    },
     isReplaced: async () => {
       world.polls += 1;
       world.onPoll();

@@ -86,7 +86,10 @@ export class Connections {
 
   #read(socket: Socket, bytes: Buffer): void {
     const exchange = this.#busy.get(socket);
-    if (exchange === undefined) return void socket.destroy();
+    if (exchange === undefined) {
+      socket.destroy();
+      return;
+    }
     exchange.isBegun = true;
     try {
       const answer = exchange.reader.take(bytes);

@@ -58,7 +58,9 @@ export async function readPodLogs(client: KubeClient, request: LogRequest, targe
       followPodLogs(client, {
         ...group,
         ...common,
-        onLine: (line) => void (group.keeps(line) && onLine({ ...line, id: group.prefix + line.id })),
+        onLine: (line) => {
+          if (group.keeps(line)) onLine({ ...line, id: group.prefix + line.id });
+        },
       }),
     ),
   );

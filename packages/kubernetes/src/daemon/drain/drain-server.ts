@@ -56,8 +56,10 @@ async function respondWhenDrained(
   response.once('close', () => gone.abort());
   const over = AbortSignal.any([signal, gone.signal]);
   try {
-    if (!(await isTerminating(drain.settings, over)))
-      return void response.writeHead(403).end('the pod is not terminating\n');
+    if (!(await isTerminating(drain.settings, over))) {
+      response.writeHead(403).end('the pod is not terminating\n');
+      return;
+    }
     if (await drainedInTime(drain, over))
       drain.log('drained: no router has users here, and none sends new ones');
     else if (drain.settings.sessions !== undefined)

@@ -101,11 +101,13 @@ async function serveHealth(
 ): Promise<Server> {
   const server = createServer((request, response) => {
     const [path, query] = (request.url ?? '').split('?');
-    if (path === '/metrics')
-      return void metrics.text(new URLSearchParams(query).get('app') ?? undefined).then(
+    if (path === '/metrics') {
+      metrics.text(new URLSearchParams(query).get('app') ?? undefined).then(
         (text) => response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text),
         () => response.writeHead(500).end(),
       );
+      return;
+    }
     const isHealthy = probes[path ?? '']?.() === true;
     response.writeHead(isHealthy ? 200 : 503).end();
   });

@@ -132,7 +132,8 @@ function storedText(client: KubeClient, app: string, key: string): Pick<ClaimSto
       const selector = { namespace: ref.namespace, fieldSelector: `metadata.name=${ref.name}` };
       return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items[0]?.data?.[key];
     },
-    write: async (text) =>
-      void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [key]: text } })),
+    write: async (text) => {
+      await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [key]: text } });
+    },
   };
 }

@@ -100,7 +100,9 @@ export class PodVolumes implements Volumes {
       const { address, problem = 'its agent is gone' } = (await this.#responses())?.requests[key] ?? {};
       if (response?.isReady === true && address !== response.address) lost.abort(new OperationError(problem));
     };
-    const timer = setInterval(() => void (renewal = check().catch(() => undefined)), TIMING.check);
+    const timer = setInterval(() => {
+      renewal = check().catch(() => undefined);
+    }, TIMING.check);
     const withdraw = async (): Promise<void> => {
       clearInterval(timer);
       await renewal;

@@ -75,7 +75,10 @@ export class NetworkLink {
 
   #send(to: SimulatedProcess, arrive: () => void, reset: () => void): void {
     const trouble = this.#trouble;
-    if (trouble === 'cut') return void this.#held.push(() => this.#send(to, arrive, reset));
+    if (trouble === 'cut') {
+      this.#held.push(() => this.#send(to, arrive, reset));
+      return;
+    }
     const isHit = this.#random.next() < SHARE_HIT;
     if (isHit && trouble === 'breaking') return reset();
     if (isHit && trouble === 'losing') return;

@@ -286,7 +286,10 @@ export class MachineMembers {
     const end = (isDue: (id: string) => boolean): Promise<unknown> =>
       Promise.all(running.filter(({ id }) => isDue(id)).map(({ id }) => this.#end(id, hurry)));
     await end((id) => id === DATABASE_PROXY);
-    if (topologyOf(lease) === 'galera') return void (await end((id) => id !== DATABASE_PROXY));
+    if (topologyOf(lease) === 'galera') {
+      await end((id) => id !== DATABASE_PROXY);
+      return;
+    }
     await end((id) => id !== DATABASE_PROXY && id !== primary);
     await this.#removeStandby(store);
     await end((id) => id === primary);

@@ -63,7 +63,8 @@ export class MachineJobs {
           this.#save(name, { ...(await this.#current(name)), handledUntil: step.from }),
         );
       case 'start-job':
-        return void (await this.#inTurn(() => this.#start(name, active, step.until)));
+        await this.#inTurn(() => this.#start(name, active, step.until));
+        return;
       case 'stop-job':
         return this.#stop(name, step.reason, active.app);
       case 'remove-job':

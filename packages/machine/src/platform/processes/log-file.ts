@@ -78,8 +78,7 @@ export function startLogRotation(
     for (const file of files().filter(isLarge)) await rotateLog(file, bytes);
   };
   const over = (): void => (running = undefined);
-  return setInterval(
-    () => void (running ??= boundAll(size()).then(over, over)),
-    ROTATION_INTERVAL_MS,
-  ).unref();
+  return setInterval(() => {
+    running ??= boundAll(size()).then(over, over);
+  }, ROTATION_INTERVAL_MS).unref();
 }

@@ -49,7 +49,9 @@ export function processProbes(
       problemsIn(await get(host, sessionPort, LIVE_PATH, signal)),
     'database-proxy': (_, signal) => probeHaproxy([proxySocket(state)], signal),
     'sql-proxy': (_, signal) => sqlProxyControl(state, signal).probe(),
-    ledger: async ({ host, port }, signal) => void (await get(host, port, LIVE_PATH, signal)),
+    ledger: async ({ host, port }, signal) => {
+      await get(host, port, LIVE_PATH, signal);
+    },
     backup: async (_, signal) => {
       const transport = overHttp({ socketPath: backupFiles(state).socket, agent: false });
       await client<Pick<Controlled, 'status'>>(transport, signal).status();
