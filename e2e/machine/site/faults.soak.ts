@@ -97,14 +97,11 @@ describe('two single servers with an encrypted archive', () => {
   let s3: S3Server;
   const volume = (site: AppFolder, path = ''): string => join(site.state.volumes, 'files', path);
 
-  before(
-    async () =>
-      {
-{ east, west, url, s3 } = await startSites(resources, ['single', 'single'], {
-        encrypt: [ageKey().recipient],
-      });
-},
-  );
+  before(async () => {
+    ({ east, west, url, s3 } = await startSites(resources, ['single', 'single'], {
+      encrypt: [ageKey().recipient],
+    }));
+  });
   after(() => resources.disposeAsync());
 
   it('applies every kind of object and transaction without a base backup', async () => {
