@@ -4,6 +4,7 @@ import { createConnection, createPool, type RowDataPacket } from 'mysql2/promise
 import { connectionOptions } from '@holdfast/mariadb';
 import { migratorUrl, must } from '@holdfast/backup/testing/shop';
 import { until } from '@holdfast/testing/until';
+import { startHoldfast } from '../e2e/kubernetes/support/holdfast.ts';
 import { machineAndCluster, type TwoSites } from '../e2e/machine/site/machine-and-cluster.ts';
 import { createSite, FOLLOW, Orders, startPrimary, WITHIN } from '../e2e/machine/site/sites.ts';
 import { BUCKET, S3Server } from '@holdfast/backup/testing/s3-server';
@@ -68,7 +69,8 @@ export const siteMove: Bench = {
     for (const megabytes of MEGABYTES) {
       progress(`moving ${megabytes} MB`);
       await using resources = new AsyncDisposableStack();
-      const found = await move(await machineAndCluster(resources), megabytes);
+      const holdfast = resources.use(await startHoldfast());
+      const found = await move(await machineAndCluster(holdfast, resources), megabytes);
       measurements.push({
         name: `sites.pause-${megabytes}`,
         ...found,

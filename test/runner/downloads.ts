@@ -12,8 +12,7 @@ export function downloadsOf(files: readonly string[], read: (file: string) => st
   const code = testCodeOf(files, read).text;
   const programs = [...code.matchAll(/cachedProgram\('([\w.-]+)'\)/g)].map(([, name = '']) => name);
   // A cluster fetches this one itself, but compiling it would starve the tests beside it.
-  if (files.some((file) => /kubernetes\/(network-policies|drills|cloud-)/.test(file)))
-    programs.push('kube-network-policies');
+  if (files.some((file) => /kubernetes\/cloud\./.test(file))) programs.push('kube-network-policies');
   return {
     programs: [...new Set(programs)],
     calls: (name) => new RegExp(`(?<!function )\\b${name}\\(`).test(code),

@@ -29,7 +29,8 @@ async function nodeOf(owner: Owner, part: string): Promise<string> {
 
 /** Kubernetes never moves the disk by itself, so the status must say how. */
 async function loseNodeUnder(part: string, owner: Owner): Promise<void> {
-  const [cluster, node] = [clusterOf(owner), await nodeOf(owner, part)];
+  const cluster = clusterOf(owner);
+  const node = await nodeOf(owner, part);
   await cluster.killNode(numberOf(node));
   owner.model.sessionsMayEnd();
   const advice = new RegExp(`kubectl (taint nodes ${node} \\S+NoExecute)`);
@@ -43,7 +44,8 @@ async function loseNodeUnder(part: string, owner: Owner): Promise<void> {
 /** Sends requests through the load balancer during the work, each on a new connection. */
 async function withoutFailedRequests(owner: Owner, work: () => Promise<unknown>): Promise<void> {
   const url = `${await owner.place.url()}/ready`;
-  const [failures, over] = [[] as string[], new AbortController()];
+  const failures = [] as string[];
+  const over = new AbortController();
   const requests = (async () => {
     for (; !over.signal.aborted; await sleep(200))
       await fetch(url, { headers: { 'x-user': 'visitor', connection: 'close' } }).then(
@@ -101,7 +103,8 @@ export const CLOUD_EVENTS = {
       await owner.up();
     }),
   async 'full disk'(owner) {
-    const [cluster, node] = [clusterOf(owner), await nodeOf(owner, 'database')];
+    const cluster = clusterOf(owner);
+    const node = await nodeOf(owner, 'database');
     const volume = await cluster.kubectl([
       'get',
       'pvc/data-bank-database-0',

@@ -26,6 +26,8 @@ export interface ClusterOptions {
   readonly images?: ImageArchives;
   /** It behaves like a cloud's, as test/cluster/README.md describes. */
   readonly isCloud?: boolean | undefined;
+  /** A cluster that is running is replaced, instead of repaired and reused. */
+  readonly isFresh?: boolean;
   /** HOLDFAST_CLUSTER_… settings, see test/cluster/README.md. */
   readonly env?: Settings;
 }
@@ -43,6 +45,8 @@ export interface TestCluster extends AsyncDisposable {
   killNode(node: number): Promise<void>;
   /** Power on; returns when the node is Ready. */
   reviveNode(node: number): Promise<void>;
+  /** Boots one more node, which has only the images of the cluster's start. */
+  addNode(node: number): Promise<void>;
   /** Powers the node off if it is on, and deletes it. */
   removeNode(node: number): Promise<void>;
   /** Runs a command in the node's namespaces. */
@@ -105,7 +109,7 @@ export async function startCluster(options: ClusterOptions): Promise<TestCluster
   try {
     // A node that an earlier file has added would take the pods that this one expects on its own nodes.
     const surplus = join(dirname(cluster.kubeconfig), `node${Math.max(options.nodes, USUAL_NODES) + 1}`);
-    if (existsSync(surplus)) await run(env, ['down']);
+    if (options.isFresh || existsSync(surplus)) await run(env, ['down']);
     await run(env, ['up', '--nodes', String(options.nodes)]);
     if (!options.isCloud) await cluster.load(Object.values(images));
     return cluster;
@@ -177,8 +181,9 @@ function run(env: NodeJS.ProcessEnv, args: readonly string[], stdin?: string): P
 function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): TestCluster {
   const node =
     (command: string) =>
-    async (node: number): Promise<void> =>
-      void (await run(env, [command, String(node)]));
+    async (node: number): Promise<void> => {
+      await run(env, [command, String(node)]);
+    };
   const end = async (): Promise<void> => {
     if (keeper === undefined || keeper.exitCode !== null || keeper.signalCode !== null) return;
     const ended = once(keeper, 'close');
@@ -189,11 +194,16 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     kubeconfig: join(env['HOLDFAST_CLUSTER_RUN'] ?? '/run/holdfast-cluster', 'kubeconfig'),
     isOwn: true,
     kubectl: (args, stdin) => run(env, ['kubectl', ...args], stdin),
-    load: async (archives) => void (await run(env, ['load', ...archives])),
+    load: async (archives) => {
+      await run(env, ['load', ...archives]);
+    },
     killNode: node('kill-node'),
     reviveNode: node('revive-node'),
+    addNode: node('add-node'),
     removeNode: node('remove-node'),
-    enter: async (node, command) => void (await run(env, ['enter', String(node), ...command])),
+    enter: async (node, command) => {
+      await run(env, ['enter', String(node), ...command]);
+    },
     partitionNode: node('partition-node'),
     healNode: node('heal-node'),
     freezeNode: node('freeze-node'),
@@ -202,8 +212,12 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     stopKubelet: node('stop-kubelet'),
     startKubelet: node('start-kubelet'),
     leaders: async () => (await run(env, ['leaders'])).trim().split('\n'),
-    stopApiServer: async () => void (await run(env, ['stop-apiserver'])),
-    startApiServer: async () => void (await run(env, ['start-apiserver'])),
+    stopApiServer: async () => {
+      await run(env, ['stop-apiserver']);
+    },
+    startApiServer: async () => {
+      await run(env, ['start-apiserver']);
+    },
     async replace(nodes) {
       await run(env, ['down']);
       await run(env, ['up', '--nodes', String(nodes)]);
@@ -217,25 +231,27 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
 async function foreignCluster(context: string): Promise<TestCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-context-'));
   const kubeconfig = join(folder, 'kubeconfig');
-  const program = join(cacheFolder(process.env), 'kubectl');
-  const kubectl = (args: readonly string[], stdin?: string): Promise<string> =>
-    runScript(program, args, {
-      env: process.env,
-      timeoutMs: commandTimeoutMs,
-      ...(stdin === undefined ? {} : { stdin }),
-    });
-  const view = await kubectl(['config', 'view', '--minify', '--flatten', '--context', context]);
+  const view = await runKubectl(['config', 'view', '--minify', '--flatten', '--context', context]);
   await writeFile(kubeconfig, view, { mode: 0o600 });
-  const refuse = (): Promise<never> =>
-    Promise.reject(new Error(`this needs a test cluster of its own; ${context} is not`));
-  const end = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  return clusterAt(kubeconfig, () => rm(folder, { recursive: true, force: true }));
+}
+
+function runKubectl(args: readonly string[], stdin = ''): Promise<string> {
+  const program = join(cacheFolder(process.env), 'kubectl');
+  return runScript(program, args, { env: process.env, timeoutMs: commandTimeoutMs, stdin });
+}
+
+/** A cluster of which tests have only the API. */
+export function clusterAt(kubeconfig: string, end: () => Promise<void>): TestCluster {
+  const refuse = (): Promise<never> => Promise.reject(new Error('this needs a test cluster of its own'));
   return {
     kubeconfig,
     isOwn: false,
-    kubectl: (args, stdin) => kubectl(['--kubeconfig', kubeconfig, ...args], stdin),
+    kubectl: (args, stdin) => runKubectl(['--kubeconfig', kubeconfig, ...args], stdin),
     load: () => Promise.resolve(),
     killNode: refuse,
     reviveNode: refuse,
+    addNode: refuse,
     removeNode: refuse,
     enter: refuse,
     partitionNode: refuse,

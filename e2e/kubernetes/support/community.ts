@@ -5,9 +5,10 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import type { Holdfast, TestNamespace } from './holdfast.ts';
-import { TestApp } from './test-app.ts';
+import { READY_WITHIN, TestApp } from './test-app.ts';
 
 const NAME = 'community';
 const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
@@ -34,7 +35,7 @@ export type Change = (spec: Spec) => void;
 export type Files = Readonly<Record<string, string>>;
 
 export class Community extends TestApp {
-  readonly #spec: Spec;
+  #spec: Spec;
 
   private constructor(holdfast: Holdfast, namespace: TestNamespace, spec: Spec) {
     super(holdfast, namespace, NAME);
@@ -52,7 +53,21 @@ export class Community extends TestApp {
   /** Applies the spec with a change, which stays. */
   async apply(change: Change = () => undefined): Promise<void> {
     change(this.#spec);
-    await this.applySpec(this.#spec);
+    // Server-side apply turns a map into null if its last key is removed, which the CRD refuses.
+    const hasNoRouterKeys = isDeepStrictEqual(this.#spec.router, {});
+    await this.applySpec(hasNoRouterKeys ? { ...this.#spec, router: undefined } : this.#spec);
+  }
+
+  /** Disposing applies the present spec again, and waits for it. */
+  keepSpec(): AsyncDisposable {
+    const kept = structuredClone(this.#spec);
+    return {
+      [Symbol.asyncDispose]: async () => {
+        this.#spec = kept;
+        await this.apply();
+        await this.quiet(2 * READY_WITHIN);
+      },
+    };
   }
 
   /** Makes a ConfigMap with migration files; the next `apply` names it. */

@@ -24,7 +24,8 @@ export async function startDistribution(
   const program = join(cacheFolder(process.env), 'docker-registry');
   if (!existsSync(program))
     await runScript('sh', ['-c', UNPACK, 'sh', folder, program], { env: process.env, timeoutMs: 120_000 });
-  const [passwords, config] = [join(folder, 'htpasswd'), join(folder, 'registry.json')];
+  const passwords = join(folder, 'htpasswd');
+  const config = join(folder, 'registry.json');
   await writeFile(passwords, `${USER}:${HASH}\n`);
   await writeFile(
     config,

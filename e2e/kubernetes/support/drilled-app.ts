@@ -1,12 +1,13 @@
 /** The example on a cluster, with a scenario for `capacity` and `drill`. */
 import { readFile } from 'node:fs/promises';
-import { after, before } from 'node:test';
+import { before } from 'node:test';
 import { valueAt } from '@holdfast/base';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import type { AppObject } from '@holdfast/kubernetes/drills';
 import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
-import { Community } from './community.ts';
-import { startHoldfast, type Holdfast, type HoldfastOptions } from './holdfast.ts';
+import type { Community } from './community.ts';
+import type { Holdfast } from './holdfast.ts';
+import { sharedHoldfast } from './journey.ts';
 import { shopFolder } from './shop-folder.ts';
 
 const SCENARIO = new URL('../../../examples/community/capacity.yaml', import.meta.url);
@@ -39,27 +40,28 @@ export interface DrilledApp {
   readonly releasedImage: () => Promise<unknown>;
 }
 
-/** Deploys it before the tests of the enclosing group, and removes it after them. */
-export function drilledApp(namespace: string, cluster: HoldfastOptions = {}): DrilledApp {
-  const resources = new AsyncDisposableStack();
+/** Calls `deploy` before the tests of the enclosing scenario. */
+export function drilledApp(
+  resources: AsyncDisposableStack,
+  deploy: (holdfast: Holdfast) => Promise<Community>,
+): DrilledApp {
   const shop = {} as Shop;
   before(async () => {
-    shop.holdfast = resources.use(await startHoldfast(cluster));
-    shop.app = resources.use(await Community.in(shop.holdfast, namespace));
+    shop.holdfast = await sharedHoldfast.get();
+    shop.app = await deploy(shop.holdfast);
     await shop.app.apply(({ services }) => (services.community.instances = { min: 2, max: 3 }));
     shop.folder = resources.use(await shopFolder(shop.holdfast.cluster));
     const scenario = await readFile(SCENARIO, 'utf8');
     await shop.folder.write('capacity.yaml', scenario.replaceAll('5000', String(USERS)));
     await shop.app.ready();
   });
-  after(() => resources.disposeAsync());
 
   const onCluster = (args: readonly string[]): string[] => [
     ...args,
     '--context',
     '.',
     '--namespace',
-    namespace,
+    shop.app.namespace,
   ];
   return {
     shop,
@@ -72,7 +74,7 @@ export function drilledApp(namespace: string, cluster: HoldfastOptions = {}): Dr
       return Number(/\d+/.exec(stdout)?.[0]);
     },
     async jobs() {
-      const selector = { namespace, labelSelector: 'app.kubernetes.io/name=load' };
+      const selector = { namespace: shop.app.namespace, labelSelector: 'app.kubernetes.io/name=load' };
       return (await shop.holdfast.client.list(RESOURCE_TYPES.Job, selector)).items.length;
     },
     async releasedImage() {

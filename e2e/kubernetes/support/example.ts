@@ -1,23 +1,12 @@
-/**
- * The common setup of these tests: Holdfast on the test cluster, the example in its own namespace, and members who can
- * log in. Everything is stopped on disposal, and when a later setup step fails.
- */
+/** Variations of the example, with members who can log in, and the check of a drain. */
 import assert from 'node:assert/strict';
 import type { Finding, SessionLoad } from '../../machine/example/session-load.ts';
-import { Community, exampleMigrations, type Change, type Files } from './community.ts';
-import { startHoldfast, type Holdfast } from './holdfast.ts';
-import { logInsWork, membersSql, summary } from './members.ts';
+import { exampleMigrations, type Change, type Files } from './community.ts';
+import { membersSql, summary } from './members.ts';
 import type { PodHistory } from './pod-history.ts';
 
 /** How long a draining login instance keeps its users, in ms. */
 export const DRAIN = 5_000;
-
-export interface Example extends AsyncDisposable {
-  readonly holdfast: Holdfast;
-  readonly app: Community;
-  /** Of its router. */
-  readonly url: string;
-}
 
 /** Two instances of each service, whatever the load is; users of login stay where their sessions are. */
 export const twoOfEach: Change = ({ services }) => {
@@ -29,19 +18,6 @@ export const twoOfEach: Change = ({ services }) => {
 /** The migrations of the example, and one that makes members who log in at little cost. */
 export async function migrationsWithMembers(members?: number): Promise<Files> {
   return { ...(await exampleMigrations()), 'V7__more.sql': membersSql(members) };
-}
-
-/** @param change what is not as in the file of the example */
-export async function startExample(namespace: string, change: Change): Promise<Example> {
-  await using started = new AsyncDisposableStack();
-  const holdfast = started.use(await startHoldfast());
-  const app = started.use(await Community.in(holdfast, namespace, await migrationsWithMembers()));
-  await app.apply(change);
-  await app.ready();
-  const url = await app.url();
-  await logInsWork(url);
-  const all = started.move();
-  return { holdfast, app, url, [Symbol.asyncDispose]: () => all.disposeAsync() };
 }
 
 /** No request failed, and no session was lost before the drain time of its instance was over. */

@@ -1,5 +1,5 @@
 /**
- * Installs Holdfast on the test cluster through its chart, once for all test files. Each file works in its own
+ * Installs Holdfast on the test cluster through its chart. Tests work in their own
  * namespaces, which enforce the restricted Pod Security Standard.
  */
 import { spawn } from 'node:child_process';
@@ -53,7 +53,7 @@ export interface HelmResult {
 
 export interface HoldfastOptions {
   readonly nodes?: number;
-  readonly isCloud?: boolean;
+  readonly isCloud?: boolean | undefined;
   /** HOLDFAST_CLUSTER_… settings, for a cluster of the test's own. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -63,15 +63,18 @@ export async function startHoldfast({ nodes = 2, isCloud, env }: HoldfastOptions
   const images = await buildImages();
   const cluster = await startCluster({ nodes, images, isCloud, ...(env === undefined ? {} : { env }) });
   try {
-    const connection = await kubeconfigConnection({ env: { KUBECONFIG: cluster.kubeconfig } });
-    const client = new KubeClient(connection, { userAgent: 'holdfast-tests', manager: 'holdfast-tests' });
-    const holdfast = onCluster(cluster, client, basename(dirname(images.holdfast)));
-    await install(holdfast);
-    return holdfast;
+    return await installOn(cluster);
   } catch (error) {
     await cluster.end();
     throw error;
   }
+}
+
+/** Installs Holdfast on a cluster that has the images of this working copy. Disposing of it ends the cluster. */
+export async function installOn(cluster: TestCluster): Promise<Holdfast> {
+  const holdfast = await connectTo(cluster, basename(dirname((await buildImages()).holdfast)));
+  await install(holdfast);
+  return holdfast;
 }
 
 export interface Installation {
@@ -94,7 +97,10 @@ export async function install(holdfast: Holdfast, { chart, values }: Installatio
   if (code !== 0) throw new Error(`Holdfast could not be installed: ${output}`);
 }
 
-function onCluster(cluster: TestCluster, client: KubeClient, build: string): Holdfast {
+/** Returns the same helpers without installing anything. */
+export async function connectTo(cluster: TestCluster, build = ''): Promise<Holdfast> {
+  const connection = await kubeconfigConnection({ env: { KUBECONFIG: cluster.kubeconfig } });
+  const client = new KubeClient(connection, { userAgent: 'holdfast-tests', manager: 'holdfast-tests' });
   return {
     cluster,
     build,

@@ -40,6 +40,19 @@ export async function logInsWork(url: string): Promise<void> {
   );
 }
 
+/** Twenty users log in at each of the two routers, and none of them tries twice. */
+export async function logInAtEveryRouter(app: Community): Promise<void> {
+  const routers = await app.pods('router');
+  const serving = routers.filter(
+    ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.podIP,
+  );
+  assert.equal(serving.length, 2);
+  const logIns = serving.map(({ status }, number) =>
+    logIn(`http://${status?.podIP ?? ''}:8080`, crew(number, 20), PASSWORD),
+  );
+  await Promise.all(logIns);
+}
+
 /** Waits until each member who has a session has got one answer more than now. */
 export async function everybodyAnswers(load: SessionLoad): Promise<void> {
   const calls = new Map(load.sessions.map(({ email, calls }) => [email, calls]));

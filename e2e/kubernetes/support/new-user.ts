@@ -9,7 +9,8 @@ import { text } from 'node:stream/consumers';
 import { version } from '@holdfast/base/processes';
 import { contentHash } from '../../../test/cluster/images.ts';
 import { cacheFolder, clusterFolder, repository } from '../../../test/cluster/run-script.ts';
-import { buildImages, startCluster, type ClusterOptions, type TestCluster } from './cluster.ts';
+import type { TestCluster } from './cluster.ts';
+import { sharedCluster } from './journey.ts';
 import { removeNamespace } from './remove-namespace.ts';
 
 export const BASE = 'localhost/holdfast-test/debian:12';
@@ -75,12 +76,25 @@ export async function removeHoldfast(cluster: TestCluster, namespace: string): P
   ]);
 }
 
-/** @param files further files of the home folder, by path */
+/**
+ * A user of the journey's cluster, on which they install Holdfast. `resources` removes that and the application.
+ * @param files further files of the home folder, by path
+ */
 export async function newUser(
   resources: AsyncDisposableStack,
   namespace: string,
   files: Readonly<Record<string, string>>,
-  { nodes = 1, isCloud }: Partial<ClusterOptions> = {},
+): Promise<NewUser> {
+  const user = await userWithPackage(resources, files);
+  assert.ok(user.cluster.isOwn, 'this test removes Holdfast from the cluster, so it needs one of its own');
+  resources.defer(() => removeHoldfast(user.cluster, namespace));
+  return user;
+}
+
+/** The same home folder, for a user who leaves the cluster's Holdfast as it is. */
+export async function userWithPackage(
+  resources: AsyncDisposableStack,
+  files: Readonly<Record<string, string>> = {},
 ): Promise<NewUser> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-first-'));
   resources.defer(() => rm(folder, { recursive: true, force: true }));
@@ -88,12 +102,7 @@ export async function newUser(
     await mkdir(dirname(join(folder, path)), { recursive: true });
     await writeFile(join(folder, path), content, { mode: 0o755 });
   }
-  const start = async (): Promise<TestCluster> =>
-    resources.use(await startCluster({ nodes, isCloud, images: await buildImages() }));
-  const [cluster] = await Promise.all([start(), installPackage(folder)]);
-  assert.ok(cluster.isOwn, 'this test removes Holdfast from the cluster, so it needs one of its own');
-  await removeHoldfast(cluster, namespace);
-  resources.defer(() => removeHoldfast(cluster, namespace));
+  const [cluster] = await Promise.all([sharedCluster.get(), installPackage(folder)]);
   const api = await cluster.kubectl(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
   const env = {
     PATH: `${folder}/bin:${folder}/node_modules/.bin:${dirname(process.execPath)}:${process.env['PATH']}`,

@@ -14,6 +14,7 @@ import { Community } from './community.ts';
 import { DeployedFolder } from './deployed-folder.ts';
 import { migrationsWithMembers } from './example.ts';
 import { CONTROLLER_NAMESPACE, startHoldfast, type Holdfast } from './holdfast.ts';
+import type { Profile } from './journey.ts';
 import { crew, everybodyAnswers, logInsWork, PASSWORD } from './members.ts';
 import { shopFolder } from './shop-folder.ts';
 import { isReady, READY_WITHIN } from './test-app.ts';
@@ -52,11 +53,30 @@ export interface NodeLossOptions {
   readonly topology?: string | undefined;
 }
 
+export function nodeLossProfile({ env, hasControlNodes = false }: NodeLossOptions = {}): Profile {
+  return {
+    nodes: NODES.length + Number(hasControlNodes),
+    env: {
+      ...env,
+      HOLDFAST_CLUSTER_TIMING: 'stock',
+      HOLDFAST_CLUSTER_CONTROL_NODES: hasControlNodes ? '1' : '0',
+    },
+  };
+}
+
 export const NODE_FAULTS = {
   off: ['killNode', 'reviveNode'],
   partitioned: ['partitionNode', 'healNode'],
   frozen: ['freezeNode', 'thawNode'],
 } as const;
+
+export type NodeFault = keyof typeof NODE_FAULTS;
+
+export interface UsersOptions {
+  /** What will happen to the avoided node. */
+  readonly fault?: NodeFault;
+  readonly patience?: number;
+}
 
 export class Users implements AsyncDisposable {
   readonly loads: Readonly<Record<string, SessionLoad>>;
@@ -116,19 +136,11 @@ export class NodeLoss implements AsyncDisposable {
     this.#resources = resources;
   }
 
-  static async start({
-    env,
-    hasControlNodes = false,
-    topology = 'replication',
-  }: NodeLossOptions = {}): Promise<NodeLoss> {
+  /** @param given Holdfast on a cluster of `nodeLossProfile`. Without it, a cluster is started, and ends with this. */
+  static async start(options: NodeLossOptions = {}, given?: Holdfast): Promise<NodeLoss> {
+    const { hasControlNodes = false, topology = 'replication' } = options;
     await using resources = new AsyncDisposableStack();
-    const settings = {
-      ...env,
-      HOLDFAST_CLUSTER_TIMING: 'stock',
-      HOLDFAST_CLUSTER_CONTROL_NODES: hasControlNodes ? '1' : '0',
-    };
-    const nodes = NODES.length + Number(hasControlNodes);
-    const holdfast = resources.use(await startHoldfast({ nodes, env: settings }));
+    const holdfast = given ?? resources.use(await startHoldfast(nodeLossProfile(options)));
     if (hasControlNodes) await reserveWorker(holdfast);
     resources.defer(() => holdfast.cluster.routeServices(1));
     const port = await freePort();
@@ -161,9 +173,12 @@ export class NodeLoss implements AsyncDisposable {
   }
 
   /** @param avoided the node that will be lost. This machine reaches Services through another one. */
-  async users(avoided = '', patience = PATIENCE): Promise<Users> {
+  async users(avoided = '', { fault, patience = PATIENCE }: UsersOptions = {}): Promise<Users> {
     await this.holdfast.cluster.routeServices(NODES.findIndex((node) => node !== avoided) + 1);
     const service = await this.app.url();
+    // A frozen or partitioned node keeps its connections, so a request that its user has given up on is delivered when the
+    // node returns, and counts then. A node that is switched off forgets them, so there the next count must be exact.
+    const mayArriveLate = fault === 'frozen' || fault === 'partitioned';
     const ways = { new: service, kept: service, traefik: this.#traefik };
     const loads = Object.entries(ways).map(async ([name, url], index) => {
       await logInsWork(url);
@@ -176,7 +191,7 @@ export class NodeLoss implements AsyncDisposable {
           think: 1_000,
           isUnpooled: name === 'new',
           timeout: patience,
-          mayArriveLate: true,
+          mayArriveLate,
         }),
       ] as const;
     });
@@ -188,10 +203,12 @@ export class NodeLoss implements AsyncDisposable {
   }
 
   /** Disposing brings the node back. */
-  async lose(node: string, fault: keyof typeof NODE_FAULTS): Promise<AsyncDisposable> {
-    const [[harm, mend], { cluster }, number] = [NODE_FAULTS[fault], this.holdfast, Number(node.at(-1))];
-    await cluster[harm](number);
-    return { [Symbol.asyncDispose]: () => cluster[mend](number) };
+  async lose(node: string, fault: NodeFault): Promise<AsyncDisposable> {
+    const [inject, repair] = NODE_FAULTS[fault];
+    const { cluster } = this.holdfast;
+    const number = Number(node.at(-1));
+    await cluster[inject](number);
+    return { [Symbol.asyncDispose]: () => cluster[repair](number) };
   }
 
   /** Returns what runs on each node, with `leader` and `primary`. */
@@ -217,6 +234,16 @@ export class NodeLoss implements AsyncDisposable {
         ),
     ];
     return new Map(NODES.map((node) => [node, on(node)]));
+  }
+
+  /** Returns the names of the App's pods, without those that an earlier test has left terminating. */
+  async stayingPods(): Promise<string[]> {
+    const pods = await this.app.pods();
+    return pods.flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : [metadata.name]));
+  }
+
+  untilStatus(what: string, isSo: (text: string) => boolean): Promise<void> {
+    return this.app.until(what, READY_WITHIN, async () => isSo((await this.cli.run('status')).stdout));
   }
 
   async nodeOf(role: string): Promise<string> {

@@ -10,7 +10,8 @@ export interface OverlapWatch extends Disposable {
 
 export async function watchOverlap(client: KubeClient, namespace: string): Promise<OverlapWatch> {
   const options = { type: RESOURCE_TYPES.Pod, namespace, random: Math.random, onError: () => undefined };
-  const [informer, end] = [new Informer<Pod>(client, options), new AbortController()];
+  const informer = new Informer<Pod>(client, options);
+  const end = new AbortController();
   const most: Record<string, { pods: number; revisions: number }> = {};
   informer.onChange(() => {
     const live = informer

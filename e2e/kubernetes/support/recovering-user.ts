@@ -64,7 +64,9 @@ export class RecoveringUser {
   #registry: AsyncDisposable | undefined;
 
   private constructor(user: NewUser, s3: S3Server, app: AppFolder) {
-    [this.user, this.s3, this.app] = [user, s3, app];
+    this.user = user;
+    this.s3 = s3;
+    this.app = app;
   }
 
   static async start(resources: AsyncDisposableStack): Promise<RecoveringUser> {

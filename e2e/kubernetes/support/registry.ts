@@ -36,8 +36,10 @@ export async function startRegistry(
   const manifests = new Map<string, string>();
   for (const [name, archive] of Object.entries(images)) manifests.set(name, await unpacked(archive, folder));
   const http = createServer((request, response) => {
-    if (request.headers.authorization === `Basic ${LOGIN}`)
-      return void answer(request, response, { folder, manifests });
+    if (request.headers.authorization === `Basic ${LOGIN}`) {
+      answer(request, response, { folder, manifests });
+      return;
+    }
     response.writeHead(401, { 'www-authenticate': 'Basic realm="holdfast-test"' }).end();
   }).listen(PORT, hostname);
   await once(http, 'listening');
@@ -76,7 +78,10 @@ async function answer(
   const digest = digestOf(url, content.manifests);
   const file = join(content.folder, 'blobs', (digest ?? 'none').replace(':', '/'));
   const size = (await stat(file).catch(() => undefined))?.size;
-  if (size === undefined) return void response.writeHead(url === '/v2/' ? 200 : 404).end();
+  if (size === undefined) {
+    response.writeHead(url === '/v2/' ? 200 : 404).end();
+    return;
+  }
   const type = url.includes('/manifests/') ? MANIFEST : 'application/octet-stream';
   response.writeHead(200, { 'content-type': type, 'content-length': size, 'docker-content-digest': digest });
   if (method === 'HEAD') response.end();

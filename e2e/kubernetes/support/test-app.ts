@@ -47,7 +47,7 @@ export class TestApp implements AsyncDisposable {
   readonly name: string;
 
   /** Disposing of the App removes its namespace. */
-  constructor({ cluster, client }: Holdfast, namespace: TestNamespace, name: string) {
+  constructor({ cluster, client }: Holdfast, namespace: Pick<TestNamespace, 'name'>, name: string) {
     this.cluster = cluster;
     this.client = client;
     this.namespace = namespace.name;

@@ -31,7 +31,8 @@ export class Writer extends LoadLoop {
     this.#answerWithin = answerWithin;
     let last = performance.now();
     this.repeat(async (round) => {
-      const [key, sentAt] = [`${this.prefix}${round}`, Date.now()];
+      const key = `${this.prefix}${round}`;
+      const sentAt = Date.now();
       if (await this.#pay(url, token, { to, cents: 1, memo: key }, key)) {
         this.longestGap = Math.max(this.longestGap, performance.now() - last);
         last = performance.now();

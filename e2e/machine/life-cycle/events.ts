@@ -271,7 +271,7 @@ export function canHappen(event: EventName, application: Application): boolean {
   if (event === 'crash and restore during a canary')
     return hasCanaries(application) && !application.isOnCloud;
   if (event === 'job') return job;
-  // `kubernetes/site-example.soak` has Helm.
+  // The cluster scenario `site-example` has Helm.
   if (event === 'move to another site and back') return canMove(application);
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.
   return !['staging copy', 'disaster'].includes(event) || platform === undefined || store === 's3';

@@ -1,5 +1,6 @@
 /** Lives one life: after each event, the application must be healthy and hold what the model says. */
 import assert from 'node:assert/strict';
+import { until } from '@holdfast/testing/until';
 import { randomFrom, type Random } from '@holdfast/testing/random';
 import { checkOut, PREVIOUS } from '@holdfast/testing/released';
 import type { Application } from './applications.ts';
@@ -7,6 +8,9 @@ import { CLOUD_EVENTS, type CloudEventName } from '../../kubernetes/life-cycle/c
 import { canHappen, EVENTS, type EventName } from './events.ts';
 import { Owner } from './owner.ts';
 import { onCluster, onMachine } from './places.ts';
+
+/** A timeout for a busy machine, in ms. */
+const UPGRADED_WITHIN = 300_000;
 
 export interface Life {
   readonly application: Application;
@@ -94,42 +98,40 @@ async function start(owner: Owner): Promise<void> {
   await owner.up();
 }
 
-/** On a cluster, the new controller must keep the services' pods and run no migration Job again. */
+/** On a cluster, the new controller must restart no pod of a service, and run no migration Job again. */
 async function upgrade(owner: Owner): Promise<void> {
   const { cluster } = owner.place;
-  const uids = async (kind: string, selector: string): Promise<string | undefined> =>
-    cluster?.kubectl([
-      '--namespace=bank',
-      'get',
-      kind,
-      '-l',
-      selector,
-      '-o=jsonpath={.items[*].metadata.uid}',
-    ]);
-  const kept = (): Promise<unknown[]> =>
-    Promise.all([uids('pods', 'holdfast.dev/service'), uids('jobs', 'app.kubernetes.io/name=migrations')]);
-  const before = await kept();
-  await owner.place.upgrade();
-  if (cluster !== undefined) {
-    const path = 'jsonpath={.spec.template.spec.containers[0].image}';
-    const image = await cluster.kubectl([
-      '--namespace=holdfast-system',
-      'get',
-      'deployment/holdfast',
-      `-o=${path}`,
-    ]);
-    // The routers' image shows that the new controller has taken over. A deploy may build another image, so this comes before it.
-    await cluster.kubectl([
-      '--namespace=bank',
-      'wait',
-      `--for=${path}=${image}`,
-      'deployment/bank-router',
-      '--timeout=120s',
-    ]);
-    await owner.untilHealthy();
-    assert.deepEqual(await kept(), before);
+  if (cluster === undefined) {
+    await owner.place.upgrade();
+    await owner.up();
+    return;
   }
+  const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(['--namespace=bank', ...args]);
+  const runs = '{range .items[*]}{.metadata.uid} {..restartCount} {.metadata.deletionTimestamp};{end}';
+  const kept = async (): Promise<Record<'pods' | 'jobs', string>> => ({
+    pods: await kubectl('get', 'pods', '--selector=holdfast.dev/service', `-o=jsonpath=${runs}`),
+    jobs: await kubectl(
+      'get',
+      'jobs',
+      '--selector=app.kubernetes.io/name=migrations',
+      '-o=jsonpath={.items[*].metadata.uid}',
+    ),
+  });
+  const before = await kept();
+  assert.notEqual(before.pods, '');
+  await owner.place.upgrade();
+  // Holdfast's own pods get the new images, which shows that the new controller has reconciled the App.
+  for (const workload of ['deployment/bank-router', 'statefulset/bank-database'])
+    await until(`${workload} is upgraded`, UPGRADED_WITHIN, async () => {
+      const images = await kubectl('get', workload, '-o=jsonpath={.spec.template.spec.containers[*].image}');
+      return !images.includes(PREVIOUS);
+    });
+  await kubectl('rollout', 'status', 'deployment/bank-router');
+  await owner.untilHealthy();
+  assert.deepEqual(await kept(), before);
   await owner.up();
+  // A deploy may build another image, which is a release.
+  if (owner.application.source === 'image') assert.deepEqual(await kept(), before);
 }
 
 /** The services could not write to a shared volume otherwise. */

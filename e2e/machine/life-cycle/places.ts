@@ -110,13 +110,7 @@ export async function onCluster(
   previous: CheckedOut | undefined,
   resources: AsyncDisposableStack,
 ): Promise<Place> {
-  const { isOnCloud: isCloud } = application;
-  const {
-    cluster,
-    folder: home,
-    host,
-    env,
-  } = await newUser(resources, 'bank', {}, { isCloud, nodes: isCloud ? 2 : 1 });
+  const { cluster, folder: home, host, env } = await newUser(resources, 'bank', {});
   const s3 = resources.use(await S3Server.start(host.replace(/:.*/, '')));
   resources.use(await startDistribution(host, home, { hasLogin: false }));
   const files = {

@@ -1,7 +1,7 @@
 /** A primary site on this machine, and its replica on a cluster. */
 import { readFile } from 'node:fs/promises';
 import { DeployedFolder } from '../../kubernetes/support/deployed-folder.ts';
-import { startHoldfast } from '../../kubernetes/support/holdfast.ts';
+import type { Holdfast } from '../../kubernetes/support/holdfast.ts';
 import { S3Server, BUCKET } from '@holdfast/backup/testing/s3-server';
 import { createSite, startPrimary, FOLLOW } from './sites.ts';
 import type { AppFolder } from '@holdfast/machine/testing/app-folder';
@@ -15,8 +15,10 @@ export interface TwoSites {
   readonly follow: () => Promise<void>;
 }
 
-export async function machineAndCluster(resources: AsyncDisposableStack): Promise<TwoSites> {
-  const holdfast = resources.use(await startHoldfast());
+export async function machineAndCluster(
+  holdfast: Holdfast,
+  resources: AsyncDisposableStack,
+): Promise<TwoSites> {
   const { kubeconfig } = holdfast.cluster;
   // Pods reach this machine at the address of the API server.
   const [, host = ''] = /https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8')) ?? [];

@@ -16,7 +16,6 @@ export { serverAnnotation } from '../src/platform/objects/database-members.ts';
 export { RECORD_KEY } from '../src/platform/objects/database-objects.ts';
 export { digest, type Manifest } from '../src/platform/objects/manifest.ts';
 export { ANNOTATIONS } from '../src/platform/objects/names.ts';
-export { renderedObjects } from '../src/platform/objects/rendered-objects.ts';
 export { appliedHash, withHashAnnotation } from '../src/platform/objects/resolved-app.ts';
 export type { Condition, ConfigMap, Secret } from '../src/platform/observe/kinds.ts';
 export { decodeStructure, STRUCTURE_KEY } from '../src/platform/routers/published-structure.ts';

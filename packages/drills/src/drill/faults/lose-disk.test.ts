@@ -30,6 +30,7 @@ function scene(topology = 'replication') {
   const disk = {
     lose: async () => {
       world.losses += 1;
+      return undefined;
     },
     isReplaced: async () => {
       world.polls += 1;

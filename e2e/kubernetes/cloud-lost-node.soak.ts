@@ -1,9 +1,0 @@
-import { testLifeOnCluster } from './life-cycle/cluster-life.ts';
-
-// The new servers of the topology change need a zone that has no node yet.
-testLifeOnCluster(4, [
-  'lost node under the database',
-  'lost node under the volume',
-  'restore to a time',
-  'topology change',
-]);

@@ -1,3 +1,0 @@
-import { testLifeOnCluster } from './life-cycle/cluster-life.ts';
-
-testLifeOnCluster(1);
