@@ -37,7 +37,7 @@ export async function startRegistry(
   for (const [name, archive] of Object.entries(images)) manifests.set(name, await unpacked(archive, folder));
   const http = createServer((request, response) => {
     if (request.headers.authorization === `Basic ${LOGIN}`) {
-      answer(request, response, { folder, manifests });
+      void answer(request, response, { folder, manifests });
       return;
     }
     response.writeHead(401, { 'www-authenticate': 'Basic realm="holdfast-test"' }).end();

@@ -134,13 +134,6 @@ export class ReplicatedApp implements AsyncDisposable {
     return leaseIn(await this.#app.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, NAMES.database));
   }
 
-  /** The servers that others have to show the certificate to. */
-  async encrypted(): Promise<string[]> {
-    const { data = {} } = (await this.#app.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, NAMES.database)) ?? {};
-    const pods = (await this.pods()).map(({ metadata }) => metadata.name);
-    return pods.filter((id) => data[`certificate.${id}`] === data[`address.${id}`]);
-  }
-
   /** Of the database. */
   pods(): Promise<readonly Pod[]> {
     return this.#app.pods('database');

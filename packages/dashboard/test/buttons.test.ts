@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { pollUntil } from '@holdfast/base';
-import { commandLine, PLATFORMS, targetOf, type CommandContext } from '@holdfast/cli/testing';
+import { commandLine, targetOf, type CommandContext } from '@holdfast/cli/testing';
 import { connect } from '@holdfast/client';
 import { stateFolder } from '@holdfast/machine/daemons';
 import { controlSocket } from '@holdfast/machine/drills';

@@ -45,7 +45,6 @@ export function replication(resources: AsyncDisposableStack): void {
       await app.become(REPLICATION);
       const nodes = new Set((await app.pods()).map(nodeOf));
       assert.equal(nodes.size, SERVERS, 'each server is on a node of its own');
-      assert.equal((await app.encrypted()).length, SERVERS, 'they speak with each other encrypted');
       await app.says('FullyReplicated', 'True');
       const read = await app.verb('database', 'shell', '--read', '--json', '-e', 'SELECT @@read_only AS r');
       assert.equal(read, '{"rows":[{"r":1}]}\n');

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
-import type { Deployment } from '@holdfast/kubernetes/drills';
 import { Community } from '../../support/community.ts';
 import { migrationsWithMembers } from '../../support/example.ts';
 import type { Holdfast } from '../../support/holdfast.ts';

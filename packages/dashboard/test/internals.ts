@@ -1,1 +1,0 @@
-/** Internals that tests, benchmarks and scripts outside this package use. The product never imports them. */
