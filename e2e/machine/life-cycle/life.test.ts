@@ -109,7 +109,7 @@ test('every key of the schema is in an application, or in a test that is named f
     !existsSync(file) || !readFileSync(file, 'utf8').includes(key.replace(/.*\./, ''));
   assert.deepEqual(
     Object.entries(TESTED_ELSEWHERE).flatMap(([file, keys]) =>
-      keys.filter((key) => lacks(`test/${file}`, key)),
+      keys.filter((key) => lacks(file, key)),
     ),
     [],
   );
