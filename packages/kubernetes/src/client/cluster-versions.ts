@@ -55,7 +55,9 @@ function controllerOf(app: KubeObject | undefined, deployment: KubeObject | unde
   const tag =
     /:v?(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ??
     deployment?.metadata.labels?.['app.kubernetes.io/version'];
-  return tag ?? (valueAt(app, 'status', 'observedGeneration') === undefined ? undefined : UNREPORTED);
+  // The CRD gives a new App the generation 0.
+  const isReconciled = (valueAt(app, 'status', 'observedGeneration') ?? 0) !== 0;
+  return tag ?? (isReconciled ? UNREPORTED : undefined);
 }
 
 function chartOf(name: string, object: KubeObject | undefined): string | undefined {

@@ -202,6 +202,12 @@ test('an upgrade is stopped by pods of 0.4.0', async (t) => {
     assert.deepEqual(logged, []);
   });
 
+  await t.test('a controller does not wait for an App that no controller has reconciled', async () => {
+    objects = [];
+    await passGate({ ...appOf(SPEC), status: { observedGeneration: 0 } });
+    assert.deepEqual(logged, []);
+  });
+
   await t.test('a new controller waits while the previous one is 0.4.0', async () => {
     objects = [];
     const app = { ...appOf(SPEC), status: { controllerVersion: '0.4.0' } };

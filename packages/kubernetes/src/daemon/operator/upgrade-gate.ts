@@ -57,5 +57,6 @@ async function blockerOf({
 function managingVersion({ status = {} }: AppObject): string[] {
   const { controllerVersion, observedGeneration } = status;
   if (typeof controllerVersion === 'string') return [controllerVersion];
-  return observedGeneration === undefined ? [] : [UNREPORTED];
+  // The CRD gives a new App the generation 0.
+  return (observedGeneration ?? 0) === 0 ? [] : [UNREPORTED];
 }
