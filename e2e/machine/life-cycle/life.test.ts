@@ -108,9 +108,7 @@ test('every key of the schema is in an application, or in a test that is named f
   const lacks = (file: string, key: string): boolean =>
     !existsSync(file) || !readFileSync(file, 'utf8').includes(key.replace(/.*\./, ''));
   assert.deepEqual(
-    Object.entries(TESTED_ELSEWHERE).flatMap(([file, keys]) =>
-      keys.filter((key) => lacks(file, key)),
-    ),
+    Object.entries(TESTED_ELSEWHERE).flatMap(([file, keys]) => keys.filter((key) => lacks(file, key))),
     [],
   );
 });
