@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { valueAt } from '@holdfast/base';
+import { inSoak } from '@holdfast/testing/soak';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { helm, type HelmVersion } from '../charts/helm.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
@@ -32,7 +33,7 @@ test('an App is not ready for Helm until a controller has observed it', () => {
   run('helm4', ['uninstall', 'unseen']);
 });
 
-for (const version of ['helm3', 'helm4'] as const)
+for (const version of inSoak<readonly ('helm3' | 'helm4')[]>(['helm3', 'helm4'], ['helm4']))
   test(`${version} installs, upgrades and removes the charts; the App CRD stays`, async () => {
     await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);
     const image = { repository: 'localhost/holdfast', tag: 'test', pullPolicy: 'Never' };

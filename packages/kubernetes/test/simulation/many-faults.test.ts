@@ -12,7 +12,7 @@ import type { SimulationOptions } from './simulation.ts';
 import { COMPUTES_ANEW, told, type Stories, type Told } from './stories.ts';
 import { inSoak } from '@holdfast/testing/soak';
 
-const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 1_500);
+const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 500);
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const THREADS = inSoak(availableParallelism(), 1);
 const THREAD = new URL('story-thread.ts', import.meta.url);

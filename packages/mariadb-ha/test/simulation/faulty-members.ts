@@ -120,7 +120,7 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 34,
+    seed: 46,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),

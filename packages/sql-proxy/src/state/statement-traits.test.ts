@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { inSoak } from '@holdfast/testing/soak';
 import { parseKill, softened } from '../kill-text.ts';
 import { explainable } from '../statistics/examine-statement.ts';
 import { masked } from './mask.ts';
@@ -97,7 +98,7 @@ test('no text costs more than linear time', () => {
   ];
   for (const start of starts)
     for (const filler of fillers)
-      for (const size of [16_000, 250_000]) {
+      for (const size of [16_000, inSoak(250_000, 50_000)]) {
         const sql = `${start}${filler.repeat(size / filler.length)}@!`;
         const before = process.cpuUsage();
         void [
