@@ -75,17 +75,17 @@ export const sharedHoldfast = new Shared(async (resources) => {
 });
 
 /**
- * Declares the scenarios whose name contains HOLDFAST_SCENARIO, or all of them.
+ * Declares the scenarios whose name contains one of the comma-separated parts of HOLDFAST_SCENARIO, or all of them.
  * @param groups scenarios by name. What a group shares besides the cluster and Holdfast ends with it, because idle pods use CPU too.
  */
 export function journey(cluster: Profile, ...groups: readonly Readonly<Record<string, Scenario>>[]): void {
   profile = cluster;
-  const part = process.env['HOLDFAST_SCENARIO'] ?? '';
+  const parts = (process.env['HOLDFAST_SCENARIO'] ?? '').split(',');
   const names = groups.flatMap((group) => Object.keys(group));
-  if (!names.some((name) => name.includes(part)))
+  for (const part of parts.filter((one) => !names.some((name) => name.includes(one))))
     it('has the scenario', () => assert.fail(`none of these contains "${part}": ${names.join(', ')}`));
   for (const group of groups) {
-    const chosen = Object.entries(group).filter(([name]) => name.includes(part));
+    const chosen = Object.entries(group).filter(([name]) => parts.some((part) => name.includes(part)));
     for (const [index, [name, scenario]] of chosen.entries())
       describe(name, () => {
         const resources = new AsyncDisposableStack();

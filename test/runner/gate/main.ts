@@ -34,8 +34,8 @@ const command = new Command('npm run soak --')
   )
   .option('--touched [commit]', 'only files that exercise a change since that commit (default: main)')
   .option(
-    '--scenario <name>',
-    'only the scenarios of a journey whose name contains this; the result is not kept',
+    '--scenario <names>',
+    'only the scenarios of a journey whose name contains one of these, separated by commas; the result is not kept',
   )
   .option('--nightly', 'higher counts, and the tests of other programs')
   .option('--shard <k/n>', 'only the k-th of n shares, for several machines', shard)
