@@ -13,6 +13,8 @@ export interface Job {
   readonly command: (folder: string) => readonly string[];
   /** Whether its output ends with the counts of Node's reporter. */
   readonly hasTests: boolean;
+  /** It takes many minutes, so the runner says where its output can be followed. */
+  readonly isLong?: boolean;
 }
 
 /** This is far more than any file takes on a busy machine, in ms. The soak may be given far larger counts. */
@@ -30,6 +32,7 @@ export async function runJob(job: Job, env: NodeJS.ProcessEnv, signal: AbortSign
     await Promise.all([chmod(folder, 0o755), mkdir(own)]);
     const [program = '', ...args] = job.command(own);
     const all = { ...env, [LOGS_VARIABLE]: logs };
+    if (job.isLong === true) process.stdout.write(`▶ ${job.name} (tail -f ${output})\n`);
     const code = await exitCode({ program, args, output, env: all, signal });
     signal.throwIfAborted();
     const text = await readFile(output, 'utf8');

@@ -62,7 +62,9 @@ function onMachine(files: readonly string[], lanes: Lanes, run: Run): Promise<vo
 }
 
 async function onClusters(files: readonly string[], most: number, run: Run): Promise<void> {
-  const jobs = files.filter((file) => needOf(file) === 'cluster').map(here);
+  const jobs = files
+    .filter((file) => needOf(file) === 'cluster')
+    .map((file) => ({ ...here(file), isLong: true }));
   if (jobs.length === 0) return;
   await using clusters = await holdClusters(process.env, most);
   await runJobs(
