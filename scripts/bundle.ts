@@ -106,7 +106,8 @@ function removeUnusedChunks(): void {
   }
 }
 
-export async function bundle(): Promise<void> {
+/** @returns the files that it has written, relative to the repository */
+export async function bundle(): Promise<string[]> {
   // The times are read first, so that an edit during the build leads to another one. An entry point that only re-exports is
   // in no chunk, so all sources count.
   const sources = globSync(['packages/*/package.json', 'packages/*/{src,exports}/**/*.*'], {
@@ -117,13 +118,18 @@ export async function bundle(): Promise<void> {
 
   const [program, libraries, page] = await Promise.all([bundleProgram(), bundleLibraries(), bundlePage()]);
   const chunks = [...program, ...libraries];
-  for (const { fileName, code } of chunks) replaceFile(`dist/${fileName}`, code);
   const modules = [...chunks, page].flatMap(({ moduleIds }) => moduleIds).map((path) => relative(ROOT, path));
-  replaceFile('dist/LICENSES.txt', licenses(modules));
-  replaceFile('dist/dashboard.json', JSON.stringify(page.assets));
-  replaceFile('dist/main.js', `import './${program.find(({ isEntry }) => isEntry)?.fileName}';\n`);
-  replaceFile(INPUTS_FILE, JSON.stringify(times));
+  // The entry point comes after its chunks, and the record of the inputs last.
+  const files = {
+    ...Object.fromEntries(chunks.map(({ fileName, code }) => [`dist/${fileName}`, code])),
+    'dist/LICENSES.txt': licenses(modules),
+    'dist/dashboard.json': JSON.stringify(page.assets),
+    'dist/main.js': `import './${program.find(({ isEntry }) => isEntry)?.fileName}';\n`,
+    [INPUTS_FILE]: JSON.stringify(times),
+  };
+  for (const [file, text] of Object.entries(files)) replaceFile(file, text);
   removeUnusedChunks();
+  return Object.keys(files);
 }
 
 if (import.meta.main) await bundle();

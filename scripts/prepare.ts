@@ -5,4 +5,5 @@ import { writePackage } from './write-package.ts';
 
 // A clone needs only the bundle, and keeps the chunks that its running processes may still load.
 const isInClone = `${process.env['INIT_CWD']}/`.startsWith(`${ROOT}/`);
-await (isInClone ? bundle() : writePackage());
+if (isInClone) await bundle();
+else await writePackage();

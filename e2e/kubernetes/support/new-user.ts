@@ -120,7 +120,7 @@ export async function userWithPackage(
 
 /** What the package is made from. */
 const PACKED =
-  'src bin charts images docs scripts README.md LICENSE CHANGELOG.md package.json package-lock.json tsconfig.json';
+  'packages bin charts images docs scripts README.md LICENSE CHANGELOG.md package.json package-lock.json tsconfig.json';
 /** Packs into the folder $1/$2, unless that exists, and removes the packages of other builds. */
 const PACK =
   '[ -d "$1/$2" ] || { rm -rf "$1" && mkdir -p "$1/new" && npm pack --pack-destination="$1/new" && mv "$1/new" "$1/$2"; }';
@@ -130,7 +130,7 @@ export async function installPackage(folder: string): Promise<void> {
   const { env } = process;
   const cache = join(repository, 'node_modules/.cache/holdfast-package');
   const hash = await contentHash(PACKED.split(' '));
-  // Packing empties and rebuilds the checkout's `dist`, so test files that run side by side take turns.
+  // Packing rebuilds the checkout's `dist`, so test files that run side by side take turns.
   succeeded(
     await runProgram(['flock', repository, 'sh', '-c', PACK, 'sh', cache, hash], { cwd: repository, env }),
   );
