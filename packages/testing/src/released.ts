@@ -1,6 +1,6 @@
 /** The previous release of Holdfast, from the history of this clone, and copies of this one. */
 import { execFileSync } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -33,12 +33,21 @@ export async function checkOut(
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-released-'));
   const input = git('archive', commit, ...paths);
   execFileSync('tar', ['--extract', '--directory', folder], { input });
-  await symlink(join(repository, 'node_modules'), join(folder, 'node_modules'));
+  await linkPackages(folder);
   return {
     folder,
     program: join(folder, 'bin', 'holdfast.js'),
     [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }),
   };
+}
+
+/** Releases up to 0.5.0 also expect Node itself among their packages. */
+async function linkPackages(folder: string): Promise<void> {
+  const packages = join(folder, 'node_modules');
+  await mkdir(join(packages, 'node/bin'), { recursive: true });
+  await symlink(process.execPath, join(packages, 'node/bin/node'));
+  for (const name of await readdir(join(repository, 'node_modules')))
+    await symlink(join(repository, 'node_modules', name), join(packages, name));
 }
 
 export interface ProgramCopy extends CheckedOut {
