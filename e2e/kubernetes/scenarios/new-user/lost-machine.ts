@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { loseMachine } from '@holdfast/backup/testing/shop';
+import { sharedCluster } from '../../support/journey.ts';
 import { MAIL_PASSWORD, pagesOf, RecoveringUser, type WikiContent } from '../../support/recovering-user.ts';
 
 export function lostMachine(resources: AsyncDisposableStack): void {
   let user: RecoveringUser;
   let content: WikiContent;
   before(async () => {
+    // Nodes that have pulled Holdfast's images for an earlier scenario would need no pull secret.
+    await sharedCluster.end();
     user = await RecoveringUser.start(resources);
     user.place = 'machine';
     await user.setSecrets();
@@ -40,7 +43,7 @@ export function lostMachine(resources: AsyncDisposableStack): void {
       .commandsOf('The cluster or the namespace is lost')
       .replace('--yes', '--yes --values wrong.yaml > ~/output 2>&1 &');
     await user.must(
-      `${wrong}\nuntil grep -qs 'waiting for the backup pod: pod .*Pull' ~/output; do kill -0 $!; sleep 1; done; kill -KILL $!`,
+      `${wrong}\nuntil grep -qs 'waiting for the backup pod: pod .*Pull' ~/output; do kill -0 $! && ! grep -qs 'are restored' ~/output || { kill $!; exit 1; }; sleep 1; done; kill -KILL $!`,
     );
     await user.follow('The cluster or the namespace is lost');
     assert.deepEqual(await user.content(), { ...content, pages: pagesOf('a', 'b', 'c') });
