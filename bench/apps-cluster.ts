@@ -18,6 +18,7 @@ import { freePort } from '@holdfast/testing/free-port';
 import { program } from '@holdfast/testing/programs';
 import { OWN_CLUSTER } from './own-cluster.ts';
 import { StandInNodes } from './stand-in-nodes.ts';
+import { untilEstablished } from '../test/cluster/established.ts';
 
 const run = promisify(execFile);
 const NAME = 'community';
@@ -70,7 +71,7 @@ async function installChart(cluster: TestCluster): Promise<void> {
     '--create-namespace',
     ...where,
   ]);
-  await cluster.kubectl(['wait', 'crd/apps.holdfast.dev', '--for=condition=Established', '--timeout=60s']);
+  await untilEstablished(cluster);
   const token = await cluster.kubectl(['create', 'token', 'holdfast', `--namespace=${CONTROLLER_NAMESPACE}`]);
   const file = beside(cluster, 'controller.kubeconfig');
   const config = JSON.parse(

@@ -6,6 +6,7 @@ import { inSoak } from '@holdfast/testing/soak';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { helm, type HelmVersion } from '../charts/helm.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
+import { untilEstablished } from '../../../../test/cluster/established.ts';
 
 let cluster: EmptyCluster;
 before(async () => {
@@ -38,7 +39,7 @@ for (const version of inSoak<readonly ('helm3' | 'helm4')[]>(['helm3', 'helm4'],
     await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);
     const image = { repository: 'localhost/holdfast', tag: 'test', pullPolicy: 'Never' };
     assert.match(run(version, ['install', 'holdfast', 'charts/holdfast'], { image }), /manages the Apps of/);
-    await cluster.kubectl(['wait', 'crd/apps.holdfast.dev', '--for=condition=Established', '--timeout=30s']);
+    await untilEstablished(cluster);
     run(version, ['upgrade', 'holdfast', 'charts/holdfast'], { image, replicas: 1 });
 
     const global = { holdfast: { waitSeconds: 0 } };

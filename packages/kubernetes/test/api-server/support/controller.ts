@@ -9,6 +9,7 @@ import { READY_WITHIN, type TestApp } from '../../../../../e2e/kubernetes/suppor
 import { startDaemon } from '@holdfast/testing/daemon';
 import { program } from '@holdfast/testing/programs';
 import { startApiServer } from './api-server.ts';
+import { untilEstablished } from '../../../../../test/cluster/established.ts';
 
 export interface LocalHoldfast extends Holdfast {
   /** Kills the controller, and starts another one, which has nothing in memory. */
@@ -22,7 +23,7 @@ export async function startController(resources: AsyncDisposableStack): Promise<
   const where = [`--namespace=${CONTROLLER_NAMESPACE}`, '--create-namespace'];
   const { code, output } = await holdfast.helm('helm4', ['install', 'holdfast', 'charts/holdfast', ...where]);
   assert.equal(code, 0, output);
-  await server.kubectl(['wait', 'crd/apps.holdfast.dev', '--for=condition=Established', '--timeout=60s']);
+  await untilEstablished(server);
   const env = {
     KUBECONFIG: await server.kubeconfigOf(CONTROLLER_NAMESPACE, 'holdfast'),
     HOLDFAST_IMAGE: 'localhost/holdfast:test',

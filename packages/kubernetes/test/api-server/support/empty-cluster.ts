@@ -3,6 +3,7 @@ import { KubeClient, objectPath, typeOf, type KubeObject } from '@holdfast/kube'
 import { kubeconfigConnection } from '@holdfast/kube/config';
 import { appCustomResourceDefinition } from '../../../src/platform/crd/app-definition.ts';
 import { startApiServer } from './api-server.ts';
+import { untilEstablished } from '../../../../../test/cluster/established.ts';
 
 export interface EmptyCluster extends AsyncDisposable {
   readonly kubeconfig: string;
@@ -20,7 +21,7 @@ export async function emptyCluster(): Promise<EmptyCluster> {
   const apply = (object: object, ...args: readonly string[]): Promise<string> =>
     started.kubectl(['apply', '--server-side', '-f', '-', ...args], JSON.stringify(object));
   await apply(appCustomResourceDefinition());
-  await started.kubectl(['wait', 'crd/apps.holdfast.dev', '--for=condition=Established', '--timeout=60s']);
+  await untilEstablished(started);
   await apply({
     apiVersion: 'v1',
     kind: 'Namespace',
