@@ -106,7 +106,7 @@ test('a process that got the pid of a dead instance is never killed', async () =
   const { identity } = await replaceProcess(app, 'counter-1', stranger.pid);
   assert.notEqual(identify(stranger.pid)?.startTicks, identity.startTicks);
   await app.must('up', '--detach');
-  assert.notEqual(app.pids()['counter-1'], stranger.pid, 'the dead instance was started anew');
+  assert.notEqual(app.pids()['counter-1'], stranger.pid, 'the dead instance was restarted');
   assert.ok(stranger.runs());
   await app.killController();
   await replaceProcess(app, 'counter-2', stranger.pid);

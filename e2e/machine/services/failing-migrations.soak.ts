@@ -78,7 +78,7 @@ test('migrations that fail', async (t) => {
   });
 
   await t.test('migrate run applies the fixed file, and the new code becomes active', async () => {
-    assert.equal((await app.run(['migrate', 'run'])).code, 1, 'not mended yet');
+    assert.equal((await app.run(['migrate', 'run'])).code, 1, 'not fixed yet');
     await app.write('migrations/V2__stock.sql', 'CREATE TABLE stock (id INT PRIMARY KEY);\n');
     await app.must('migrate', 'run');
     assert.equal(await greeting(), 'second');

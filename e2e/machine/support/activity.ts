@@ -172,7 +172,7 @@ export async function slowCanaryNamesItsStatement(shop: Shop): Promise<void> {
     .release({ rollout, migrate: 'DO 0', env: { DELAY: { value: '0.4' } } })
     .then((ended) => (result = ended));
   const user = async (): Promise<void> => {
-    // oxlint-disable-next-line no-unmodified-loop-condition
+    // oxlint-disable-next-line no-unmodified-loop-condition -- the release sets it when it ends
     while (result === undefined)
       await fetch(new URL('/orders', shop.url)).then((response) => response.text());
   };

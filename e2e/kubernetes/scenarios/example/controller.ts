@@ -84,14 +84,14 @@ export function controller(resources: AsyncDisposableStack): void {
     const isMended = async (): Promise<boolean> => isDeepStrictEqual((now = await stateOf(app)), calm);
     await app.until('everything is as at first', REACTION, isMended).catch(() => assert.deepEqual(now, calm));
   };
-  const mended = async (): Promise<void> => {
+  const repaired = async (): Promise<void> => {
     await untilAsAtFirst();
     await app.ready();
   };
   const backToFirst = async (): Promise<void> => {
     await app.apply(asAtFirst);
     await app.ready();
-    await mended();
+    await repaired();
   };
 
   it('reports Ready only when users can log in at every router', () => logInAtEveryRouter(app));
@@ -132,7 +132,7 @@ export function controller(resources: AsyncDisposableStack): void {
       assert.deepEqual(await app.state(), status);
     });
     assert.deepEqual(quiet.written, []);
-    assert.ok(quiet.cpu < REST_CPU, `${quiet.cpu} ms of processor time in ${REST} ms without a change`);
+    assert.ok(quiet.cpu < REST_CPU, `${quiet.cpu} ms of CPU time in ${REST} ms without a change`);
 
     // As a negative control, repeated edits must show up in both figures.
     const busy = await measured(async () => {
@@ -144,7 +144,7 @@ export function controller(resources: AsyncDisposableStack): void {
     });
     assert.ok(busy.written.includes('patch services community-login'), busy.written.slice(0, 9).join());
     assert.ok(busy.written.includes('changed: Service/community-login'));
-    await mended();
+    await repaired();
   });
 
   it('says why a spec is unusable, and the active version keeps running', async () => {
@@ -192,7 +192,7 @@ export function controller(resources: AsyncDisposableStack): void {
       return needed.every((old) => now.some((object) => isAnew(object, old)));
     });
     await app.ready();
-    await mended();
+    await repaired();
     assert.equal((await fetch(await app.url())).status, 200);
   });
 

@@ -195,7 +195,7 @@ export function pods(resources: AsyncDisposableStack): void {
     const writer = await Writer.start(url, 'member-290@example.org', 'member-291@example.org');
     const first = await app.readyPod('database');
     const servers = await VolumeWriters.watch(first);
-    let mend = (): Promise<void> => holdfast.cluster.healNode(numberOf(node));
+    let restoreNode = (): Promise<void> => holdfast.cluster.healNode(numberOf(node));
     try {
       await writer.untilPaid();
       assert.equal(await servers.now(), 1);
@@ -215,7 +215,7 @@ export function pods(resources: AsyncDisposableStack): void {
       assert.equal((await app.get<Pod>(RESOURCE_TYPES.Pod, DATABASE_POD))?.metadata.uid, first.metadata.uid);
 
       await holdfast.cluster.killNode(numberOf(node));
-      mend = () => holdfast.cluster.reviveNode(numberOf(node));
+      restoreNode = () => holdfast.cluster.reviveNode(numberOf(node));
       assert.equal(await servers.now(), 0);
       const begun = Date.now();
       await app.kubectl('taint', 'nodes', node, TAINT);
@@ -226,7 +226,7 @@ export function pods(resources: AsyncDisposableStack): void {
       t.diagnostic(`ready elsewhere ${Date.now() - begun} ms after the taint`);
       await writer.untilPaid();
       await app.kubectl('taint', 'nodes', node, `${TAINT}-`);
-      await mend();
+      await restoreNode();
       await until(`${node} is Ready`, 90_000, () => isNodeReady(node));
       await app.ready();
       await writer.end();
@@ -247,7 +247,7 @@ export function pods(resources: AsyncDisposableStack): void {
       await writer.end();
       await servers.end();
       await app.kubectl('taint', 'nodes', node, `${TAINT}-`).catch(() => 'it has gone before');
-      await mend();
+      await restoreNode();
     }
   });
 

@@ -166,7 +166,7 @@ export function handoff(resources: AsyncDisposableStack): void {
     try {
       await app.whole(4, { lost: silent });
       await everybodyAnswers(Date.now());
-      assert.deepEqual(failedSince(t, 'a kubelet stands still', began), []);
+      assert.deepEqual(failedSince(t, 'a kubelet hangs', began), []);
     } finally {
       await holdfast.cluster.startKubelet(Number(silent.replace('node', '')));
     }

@@ -266,7 +266,7 @@ export function serviceKeys(resources: AsyncDisposableStack): void {
     await app.must('restart', 'timers').finally(() => cluster.kubectl(['uncordon', 'node1']));
     const before = await uidsOf('timers');
     const taint = ['taint', 'nodes', 'node2', 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'];
-    let mend = (): Promise<void> => cluster.healNode(2);
+    let restoreNode = (): Promise<void> => cluster.healNode(2);
     await cluster.partitionNode(2);
     try {
       await app.untilStatus(
@@ -275,7 +275,7 @@ export function serviceKeys(resources: AsyncDisposableStack): void {
       );
       assert.deepEqual(await uidsOf('timers'), before);
       await cluster.killNode(2);
-      mend = () => cluster.reviveNode(2);
+      restoreNode = () => cluster.reviveNode(2);
       await cluster.kubectl(taint);
       await until('both run on the other node', WITHIN, async () => {
         const running = [
@@ -291,7 +291,7 @@ export function serviceKeys(resources: AsyncDisposableStack): void {
       await cluster
         .kubectl(['taint', 'nodes', 'node2', 'node.kubernetes.io/out-of-service-'])
         .catch(() => undefined);
-      await mend();
+      await restoreNode();
     }
     await app.untilHealthy();
   });

@@ -104,7 +104,7 @@ async function requireRows(
     [installation.settings.database, name],
   );
   const why = describeOmitted([omitted], false).join();
-  // The table may have been created anew since the base backup.
+  // The table may have been recreated since the base backup.
   if (engine === 'MEMORY') throw new UserError(`nothing was recovered: ${why}`);
   if (engine !== 'InnoDB') warn(why);
 }

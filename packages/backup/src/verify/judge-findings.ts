@@ -42,7 +42,7 @@ export class Judge {
       this.#excuse(({ table }) => table === undefined || mentions(schemaChange, table));
   }
 
-  /** Takes a table whose values a replayed statement has computed anew, which the next base backup ends. */
+  /** Takes a table whose values a replayed statement has recomputed, which the next base backup ends. */
   seeDependent(name: string): void {
     this.#excuse(({ table }) => table === name);
   }
