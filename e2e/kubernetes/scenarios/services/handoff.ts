@@ -101,7 +101,7 @@ export function handoff(resources: AsyncDisposableStack): void {
     assert.ok(pod !== undefined);
     const epoch = (await app.service())?.epoch ?? 0;
     const began = Date.now();
-    await killIn(pod, 'notes.ts');
+    await killIn(pod, 'notes.mjs');
     await until('everybody is served again', ANSWERED_WITHIN, () =>
       Promise.resolve(
         load.users.every(({ name }) =>

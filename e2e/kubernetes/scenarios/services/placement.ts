@@ -86,7 +86,7 @@ export function placement(resources: AsyncDisposableStack): void {
 
   it('warns when both owners of sessions die, and their successors are spread', async () => {
     const removed = (await app.pods('login')).map(({ metadata }) => metadata);
-    await Promise.all((await app.pods('login')).map((pod) => killIn(pod, 'notes.ts')));
+    await Promise.all((await app.pods('login')).map((pod) => killIn(pod, 'notes.mjs')));
     await warnsOfLostSessions(app);
     for (const pod of removed)
       await holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });

@@ -32,7 +32,7 @@ export function problemDiagnosis(): void {
       const pod = await app.readyPod('login');
       const { name } = pod.metadata;
       assert.equal((await fetch(`http://${pod.status?.podIP ?? ''}:9000/drain`)).status, 403);
-      await killIn(pod, 'notes.ts', 'SIGSTOP');
+      await killIn(pod, 'notes.mjs', 'SIGSTOP');
       await app.until('its container has been restarted', WITHIN, async () => {
         const now = await app.get<Pod>(RESOURCE_TYPES.Pod, name);
         return now !== undefined && isReady(now) && now.status?.containerStatuses?.[0]?.restartCount === 1;
@@ -64,14 +64,14 @@ export function problemDiagnosis(): void {
       await using app = await smallApp(holdfast, 'hanging-path', { services: { login }, router });
       await app.quiet();
       const pod = await app.readyPod('login');
-      await killIn(pod, 'notes.ts', 'SIGSTOP');
+      await killIn(pod, 'notes.mjs', 'SIGSTOP');
       await app.says('Ready', 'False', /\/ready does not answer within 3 s/);
       await app.says(
         'Stalled',
         'True',
         new RegExp(`${pod.metadata.name} has not been ready since .*: /ready does not`),
       );
-      await killIn(pod, 'notes.ts', 'SIGCONT');
+      await killIn(pod, 'notes.mjs', 'SIGCONT');
       await app.ready();
     });
 
