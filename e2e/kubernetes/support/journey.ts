@@ -4,8 +4,8 @@
  * installation had started. Otherwise that scenario fails, and the next one gets a new cluster.
  */
 import assert from 'node:assert/strict';
-import { after, describe, it } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
+import { after, afterEach, describe, it, type TestContext } from 'node:test';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { until } from '@holdfast/testing/until';
 import { clusterState, type ClusterState } from './cluster-state.ts';
 import { buildImages, startCluster, type ClusterOptions } from './cluster.ts';
@@ -89,11 +89,17 @@ export function journey(cluster: Profile, ...groups: readonly Readonly<Record<st
     for (const [index, [name, scenario]] of chosen.entries())
       describe(name, () => {
         const resources = new AsyncDisposableStack();
+        afterEach((t) => showFailure(t as TestContext));
         scenario(resources);
         after(() => finish(resources, index === chosen.length - 1));
       });
   }
   after(() => sharedCluster.end());
+}
+
+/** The reporter prints errors only at the end, which may be half an hour away. */
+function showFailure(t: TestContext): void {
+  if (t.error !== null) t.diagnostic(inspect(t.error.cause ?? t.error));
 }
 
 async function finish(resources: AsyncDisposableStack, isLastOfGroup: boolean): Promise<void> {
