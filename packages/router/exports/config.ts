@@ -14,6 +14,7 @@ export {
   hasStickySessions,
   isBalanced,
   isSticky,
+  keepsUsers,
   type BackendSpec,
   type RouterSpec,
   type ServerSpec,

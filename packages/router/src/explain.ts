@@ -4,7 +4,7 @@
  */
 import { defined, UserError } from '@holdfast/base';
 import { duration } from '@holdfast/base/text';
-import { slotOf, type UserKey } from '@holdfast/sessions/protocol';
+import { ADDRESS_KEY, slotOf, type UserKey } from '@holdfast/sessions/protocol';
 import { isReplicated } from './handoff/replicated-table.ts';
 import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import { movesOf, type SlotMove, type TableChange } from './table-history.ts';
@@ -90,6 +90,7 @@ export function routedKey(
 
 function sourceText(source: UserKey): string {
   if (source.kind === 'path') return `segment ${source.segment} of the path`;
+  if (source.kind === ADDRESS_KEY.kind && source.name === ADDRESS_KEY.name) return "the client's address";
   return `the ${source.kind === 'query' ? 'query parameter' : source.kind} ${source.name}`;
 }
 

@@ -38,3 +38,6 @@ export interface Acme {
 
 /** The algorithm that assigns slots to instances. */
 export type TableKind = 'steady' | 'maglev' | 'ring' | 'rendezvous';
+
+/** How long a version's last instance stays after its last page, for the assets of that page, in ms. */
+export const ASSETS_LINGER_MS = 3_000;

@@ -52,6 +52,7 @@ async function routerWith(
   await router.start('first');
   return {
     port: router.port,
+    router: router.router,
     version: async (headers: Record<string, string>, path = '/') =>
       (await ask(router.port, { headers, path })).body,
     /** Returns the new version's traffic, as the controller counts it. */
@@ -116,12 +117,11 @@ test('clients without cookies take part in a step, and are counted as one group'
 });
 
 test('a browser that refuses cookies finds the assets of both versions', async (t) => {
-  const { port, counted } = await routerWith(t, {}, ({ url }, response, name) =>
+  const { port, router, counted } = await routerWith(t, {}, ({ url }, response, name) =>
     Object.assign(response, { statusCode: url?.startsWith(`/${name}.js?v=1`) ? 200 : 404 }).end(),
   );
-  const headers = { referer: 'http://shop.example/' };
-  const statusOf = async (name: string) =>
-    (await fetch(`http://${HOST}:${port}/${name}.js?v=1`, { headers })).status;
+  await router.setVersions({ web: ['new', 'old'] });
+  const statusOf = async (name: string) => (await fetch(`http://${HOST}:${port}/${name}.js?v=1`)).status;
   assert.deepEqual(await Promise.all(['old', 'new', 'neither'].map(statusOf)), [200, 200, 404]);
   assert.equal((await counted()).rejected, 0);
 });

@@ -71,9 +71,9 @@ test('a reservation replaces no session, and is only trusted in the form that th
   const reserved = pairOf(cookiesOf(await ask(port, { path: '/page' }))[0]);
   const cookie = `${reserved}; sid=ann`;
   const known = await ask(port, { path: '/live', headers: { cookie } });
-  assert.deepEqual([known.body, cookiesOf(known)], [cookie, []]);
+  assert.deepEqual([known.body, cookiesOf(known).map(pairOf)], [cookie, ['holdfast.sid.next=']]);
   const odd = await ask(port, { path: '/live', headers: { cookie: 'holdfast.sid.next=ann' } });
-  assert.match(cookiesOf(odd).join('\n'), /^sid=[0-9a-f-]{36}; [^\n]*$/);
+  assert.match(cookiesOf(odd).map(pairOf).join(), /^sid=[0-9a-f-]{36},holdfast.sid.next=$/);
 });
 
 test('nothing is reserved for a browser that needs nothing, with a file, or where a shared cache would keep it', async () => {

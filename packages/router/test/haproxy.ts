@@ -134,6 +134,7 @@ export type Layout = Pick<
   | 'maxHeaderSize'
   | 'retryReads'
   | 'replica'
+  | 'fleet'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;
@@ -194,8 +195,10 @@ export class TestRouter {
     for (const table of tables) {
       await writeFile(join(this.folder, mapFile(table.service)), ownerMap(table));
       await writeFile(join(this.folder, changesFile(table.service)), '');
+      await new RouterFiles(this.folder).writeFreed(table.service, []);
     }
     await new RouterFiles(this.folder).writeScripts();
+    await new RouterFiles(this.folder).writeVersions({});
     await writeFile(this.configFile, this.change(config));
   }
 

@@ -115,7 +115,6 @@ test('removing an instance under load fails no request: its users follow the tab
   const load = loadOn(router);
   await eventually('everybody has a session', () => load.served.size === USERS.length);
   owners = table(['login-1', 'login-3'], owners);
-  await router.router.drainServer('login', 'login-2');
   await router.router.publishTable(owners);
   const before = load.answered;
   await eventually('drained users go on', () => load.answered > before + 400);

@@ -149,7 +149,7 @@ test('a draining instance gets nothing new, from the command as from the file, u
     backends['web']?.servers.map(({ name, admin }) => [name, admin]),
     [
       ['web-1', 'ready'],
-      ['web-2', 'drain'],
+      ['web-2', 'maint'],
     ],
   );
 });

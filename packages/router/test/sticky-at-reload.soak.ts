@@ -7,11 +7,13 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { afterEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePort } from '@holdfast/testing/free-port';
+import { LOCAL_PEER } from '../src/router/config/haproxy-config.ts';
 import type { BackendSpec } from '../src/router/config/router-spec.ts';
 import { infoField } from '../src/router/runtime/runtime-replies.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';
-import { IS_SYNCED, WAIT_FOR_SYNC } from '../src/router/config/wait-for-sync.ts';
+import { WAIT_FOR_SYNC } from '../src/router/config/wait-for-sync.ts';
 import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import type { Layout } from './haproxy.ts';
 import { inSoak } from '@holdfast/testing/soak';
@@ -52,7 +54,10 @@ class MovedRouter {
     this.#layout = layout;
   }
 
-  static async start(change = (config: string): string => config): Promise<MovedRouter> {
+  static async start(
+    change = (config: string): string => config,
+    more: Partial<Layout> = {},
+  ): Promise<MovedRouter> {
     const servers = await Promise.all(['login-1', 'login-2'].map((name) => new TestInstance(name).start()));
     for (const server of servers) resources.defer(() => server.crash());
     const router = await TestRouter.create();
@@ -65,9 +70,10 @@ class MovedRouter {
       stateful: { key: { kind: 'header', name: 'x-user' }, idleMs: 600_000 },
       servers: servers.map(({ name, port }, n) => ({ name, id: n + 1, host: HOST, port, state: 'ready' })),
     };
-    const layout = { routes: [{ path: '/', service: 'login' }], backends: [login] };
+    const layout = { routes: [{ path: '/', service: 'login' }], backends: [login], ...more };
     await router.writeFiles(layout, '0', [before]);
     await router.start('0');
+    await eventually('it has given up on its peers', () => router.router.pinsSurviveReload());
     const users = [...KEPT, ...RECONNECTING, ...SILENT];
     const agent = new Agent({ keepAlive: true });
     while (users.length > 0)
@@ -95,8 +101,9 @@ class MovedRouter {
   /**
    * Sends requests as these users while the old worker of a reload is frozen before the sync, as on a busy machine.
    * Returns the responding instance or the status of each.
+   * @param mayResume whether the old worker has been frozen for long enough
    */
-  async askOfUntaught(users: readonly string[]): Promise<string[]> {
+  async askOfUntaught(users: readonly string[], mayResume = async () => true): Promise<string[]> {
     for (;;) {
       const unheard = this.#unheard();
       using teacher = await this.#reloadWithTeacherStopped();
@@ -108,6 +115,7 @@ class MovedRouter {
         const info = await this.router.runtime.ask('show info');
         return Number(infoField(info, 'CumConns')) > users.length;
       });
+      await eventually('the old worker may resume', mayResume);
       teacher.dispose();
       return (await Promise.all(answers)).map(({ status, body }) => (status === 200 ? body : String(status)));
     }
@@ -214,6 +222,18 @@ test('users wait for a late stick-table sync, and then reach their instance', as
   assert.deepEqual(new Set(await moved.askOfUntaught(KEPT)), new Set(['login-1']));
 });
 
+test('users also outwait a former worker that is late, and then a peer that has gone, as in a drain of a busy node', async () => {
+  const peer = async (name: string) => ({ name, host: HOST, port: await freePort() });
+  const fleet = { self: await peer(LOCAL_PEER), others: [await peer('gone')] };
+  const moved = await MovedRouter.start(undefined, { fleet });
+  const hasGivenUpOnIt = async () => {
+    const [, flags] = /disabled=\d+ flags=(0x\w+)/.exec(await moved.router.runtime.ask('show peers')) ?? [];
+    return (Number(flags) & 1) === 1;
+  };
+  const answers = await moved.askOfUntaught([...KEPT, 'somebody new'], hasGivenUpOnIt);
+  assert.deepEqual(answers, [...KEPT.map(() => 'login-1'), 'login-2']);
+});
+
 test('keep-alive clients of the previous worker stay on their instance, whenever they send a request', async () => {
   const moved = await MovedRouter.start();
   assert.deepEqual(await moved.askLaterOnKept(KEPT), new Set(['login-1']));
@@ -226,9 +246,7 @@ test('if a stopping worker routed by its own table, such users would go to anoth
 
 test('without waiting for the sync, such users go to another instance', async () => {
   const moved = await MovedRouter.start((config) =>
-    config
-      .replace(new RegExp(`^ *http-request ${WAIT_FOR_SYNC}.*$`, 'm'), '')
-      .replaceAll(` ${IS_SYNCED}`, ''),
+    config.replace(new RegExp(`^ *http-request ${WAIT_FOR_SYNC}.*$`, 'm'), '').replace(/ may_follow$/m, ''),
   );
   // The number of requests before the sync depends on the machine.
   assert.ok(new Set(await moved.askOfUntaught(KEPT)).has('login-2'));

@@ -1,7 +1,7 @@
 /** Routing keys, slots and the owner table, on which routers and instances must agree. */
 export { findRequest, isFound } from '../src/protocol/find-session.ts';
 export type { HandoffTable, Member } from '../src/protocol/handoff-table.ts';
-export type { SessionOptions, UserKey } from '../src/protocol/options.ts';
+export { ADDRESS_KEY, type SessionOptions, type UserKey } from '../src/protocol/options.ts';
 export { PREVIEW_MARK } from '../src/protocol/preview.ts';
 export { parseKeySource } from '../src/protocol/request-key.ts';
 export { sendMessage, type ProtocolResponse } from '../src/protocol/send-message.ts';

@@ -7,6 +7,7 @@ import { CommandRefused, RouterUnreachable } from '@holdfast/base/haproxy';
 import type { OwnerTable } from '../owner-table.ts';
 import { checkConfig } from './check-config.ts';
 import type { BackendSpec, RouterSpec } from './config/router-spec.ts';
+import type { ServiceVersions } from './config/skew-protection.ts';
 import type { RouterFiles } from './router-files.ts';
 import type { HaproxyRouter, NewServer } from './runtime/haproxy-router.ts';
 
@@ -30,11 +31,13 @@ const POLL = 20;
 export type RouterChange =
   | { readonly kind: 'add'; readonly service: string; readonly server: NewServer }
   | { readonly kind: 'drain' | 'undrain' | 'remove'; readonly service: string; readonly name: string }
-  | { readonly kind: 'publish'; readonly table: OwnerTable };
+  | { readonly kind: 'publish'; readonly table: OwnerTable }
+  | { readonly kind: 'versions'; readonly versions: ServiceVersions };
 
 /** Everything that HAProxy starts from. */
 export interface RouterStructure {
   readonly spec: RouterSpec;
+  readonly versions: ServiceVersions;
   readonly tableOf: (service: string) => OwnerTable | undefined;
   /** Returns the ids of the servers whose stick-table entries are ignored. Only routers with peers provide it. */
   readonly freedOf?: (backend: BackendSpec) => Iterable<number>;
@@ -76,9 +79,10 @@ export class RouterChanges {
    * Writes the files for a start or a reload.
    * @throws when HAProxy rejects the configuration
    */
-  async writeStructure({ spec, tableOf, freedOf, certificates }: RouterStructure): Promise<void> {
+  async writeStructure({ spec, versions, tableOf, freedOf, certificates }: RouterStructure): Promise<void> {
     const { files, program } = this.#deps;
     await files.writeScripts();
+    await files.writeVersions(versions);
     await files.writeCertificates(certificates);
     this.#certificates = [...certificates];
     for (const backend of spec.backends) {
@@ -108,6 +112,10 @@ export class RouterChanges {
         return haproxy.readyServer(change.service, change.name, signal);
       case 'remove':
         if (isRunning()) await haproxy.removeServer(change.service, change.name, REMOVE_GRACE, signal);
+        return;
+      case 'versions':
+        await files.writeVersions(change.versions);
+        if (isRunning()) await haproxy.setVersions(change.versions, signal);
         return;
       case 'publish':
         await files.writeMap(change.table.service, change.table);

@@ -13,6 +13,7 @@ import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './confi
 import { GRPC_SCRIPT, GRPC_SCRIPT_FILE } from './config/grpc-status.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
+import { VERSIONS_FILE, versionsMap, type ServiceVersions } from './config/skew-protection.ts';
 import { LATENCY_MAP, LATENCY_MAP_FILE } from './config/latency-lines.ts';
 
 type Validate = (file: string) => Promise<void>;
@@ -80,6 +81,10 @@ export class RouterFiles {
     const text = table === undefined ? `${EPOCH_ENTRY} 0\n` : ownerMap(table);
     await this.#write(join(this.#folder, mapFile(service)), text);
     await this.#write(join(this.#folder, changesFile(service)), '');
+  }
+
+  async writeVersions(versions: ServiceVersions): Promise<void> {
+    await this.#write(join(this.#folder, VERSIONS_FILE), versionsMap(versions));
   }
 
   /** Writes the ids of the servers whose stick-table entries are ignored. */

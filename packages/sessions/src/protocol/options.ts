@@ -9,6 +9,9 @@ export type UserKey =
   /** A path segment, counted from 1. */
   | { readonly kind: 'path'; readonly segment: number };
 
+/** The client's address. The router puts exactly one into this header, and believes only trusted proxies about it. */
+export const ADDRESS_KEY = { kind: 'header', name: 'x-forwarded-for' } as const satisfies UserKey;
+
 export interface SessionOptions {
   readonly key: UserKey;
   /** The lifetime of an unused session, in ms. */

@@ -4,26 +4,45 @@
  * A page often sends several requests in parallel, and each would get its own cookie. So the response with the page
  * reserves a value in a second cookie. All of those requests carry it, and the first response removes it. The page's
  * response must not set the real cookie: the browser may have one that it did not send for the page (another `Path`, or
- * `SameSite=Strict`), which would be overwritten or duplicated.
+ * `SameSite=Strict`), which would be overwritten or duplicated. For the same reason, a request from another site only reserves
+ * a value.
  */
 import { namePattern } from '@holdfast/sessions/protocol';
 
 const ASSIGNED = 'var(txn.assigned)';
 const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
+const IS_RESERVED = '{ var(txn.reserved) -m found }';
+/** The condition that the browser may have the cookie, although it has not sent it. */
+export const IS_WITHHELD = '{ var(txn.withheld) -m found }';
+/** The criterion of an ACL that the key was made up for this request, so that nobody has a session under it. */
+export const IS_FRESH = 'var(txn.fresh) -m found';
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
 const UUID = '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}';
 
-/** Whether a cookie with this name only reserves a value or records a canary's version, and identifies no session. */
+/** Whether a cookie with this name only reserves a value, or records a route or a canary's version, and identifies no session. */
 export function isRouterCookie(cookie: string): boolean {
-  return /^(?:__\w+-)?holdfast\..+\.(next|version)$/.test(cookie);
+  return /^(?:__\w+-)?holdfast\..+\.(next|route|version)$/.test(cookie);
 }
 
 /**
- * Returns the reservation cookie's name. It neither begins nor ends with the real name, because sloppy parsers would
+ * Returns the name of a cookie that accompanies the real one. It neither begins nor ends with the real name, because sloppy parsers would
  * match that. A prefix such as `__Host-` stays in front, so that it protects both.
  */
+export function companionOf(cookie: string, purpose: 'next' | 'route'): string {
+  return `${cookie.replace(/^(?:__(?:Host|Secure)-)?/i, '$&holdfast.')}.${purpose}`;
+}
+
 function reservationOf(cookie: string): string {
-  return `${cookie.replace(/^(?:__(?:Host|Secure)-)?/i, '$&holdfast.')}.next`;
+  return companionOf(cookie, 'next');
+}
+
+/** Without Sec-Fetch-Site, any form may have come from another site. */
+function withheldLines(): string[] {
+  const isForm = '!METH_GET { req.fhdr(origin) -m found } { req.fhdr(accept) -m beg text/html }';
+  return [
+    '{ req.fhdr(sec-fetch-site) -m str cross-site }',
+    `!{ req.fhdr(sec-fetch-site) -m found } ${isForm} !${IS_RESERVED}`,
+  ].map((condition) => `http-request set-var(txn.withheld) bool(true) if ${IS_ASSIGNED} ${condition}`);
 }
 
 /**
@@ -34,17 +53,24 @@ export function assignLines(cookie: string): string[] {
   const withoutEmpty = String.raw`req.fhdr(cookie),regsub("(^|;)( *${namePattern(cookie)} *= *(\"\" *)?(;|$))+",";",g)`;
   const reserved = String.raw`req.fhdr(cookie),regsub("^(.*;)? *${namePattern(reservationOf(cookie))}=(${UUID}) *(;.*)?$","\2")`;
   const given = `${IS_ASSIGNED} !{ res.cook(${cookie}) -m found }`;
+  const isSpent = '{ var(txn.spent) -m found }';
+  const value = `=%[${ASSIGNED}]; ${ATTRIBUTES}%[var(txn.secure)]`;
   return [
     `http-request set-var(txn.assigned) uuid() if { req.fhdr_cnt(cookie) le 1 } !${hasValue(cookie)}`,
     `http-request set-var(txn.reserved) '${reserved}' if ${IS_ASSIGNED} ${hasReservation(cookie)}`,
     'http-request set-var(txn.assigned) var(txn.reserved) if { var(txn.reserved) -m found }',
+    ...withheldLines(),
+    `http-request set-var(txn.fresh) bool(true) if ${IS_ASSIGNED} !${IS_RESERVED} !${IS_WITHHELD}`,
+    `http-request set-var(txn.spent) bool(true) if { req.cook(${reservationOf(cookie)}) -m found } !${IS_WITHHELD}`,
     ...secureLines(IS_ASSIGNED),
+    ...secureLines(isSpent),
     `http-request set-header Cookie '%[${withoutEmpty}]; ${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 1 }`,
     `http-request add-header Cookie '${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 0 }`,
     `http-response add-header Cache-Control private if ${given}`,
-    `http-response add-header Set-Cookie '${cookie}=%[${ASSIGNED}]; ${ATTRIBUTES}%[var(txn.secure)]' if ${given}`,
+    `http-response add-header Set-Cookie '${reservationOf(cookie)}${value}' if ${given} ${IS_WITHHELD}`,
+    `http-response add-header Set-Cookie '${cookie}${value}' if ${given} !${IS_WITHHELD}`,
     // The session after a logout must not get the same value again.
-    `http-response add-header Set-Cookie '${reservationOf(cookie)}=; Max-Age=0; ${ATTRIBUTES}%[var(txn.secure)]' if { var(txn.reserved) -m found }`,
+    `http-response add-header Set-Cookie '${reservationOf(cookie)}=; Max-Age=0; ${ATTRIBUTES}%[var(txn.secure)]' if ${isSpent} || ${IS_RESERVED} ${IS_WITHHELD} { res.cook(${cookie}) -m found }`,
   ];
 }
 

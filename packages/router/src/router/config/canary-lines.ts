@@ -9,6 +9,7 @@
 import { token } from '@holdfast/base/haproxy';
 import { CLIENT_GROUPS, PREVIEW_MARK, SLOTS, slotsOfShare } from '@holdfast/sessions/protocol';
 import { keyLines } from './key-lines.ts';
+import { ASSET_ACL_LINES, IS_ASSET, IS_PAGE } from './request-kinds.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
 
@@ -20,13 +21,13 @@ const isSet = (name: string): string => `{ var(txn.${name}) -m found }`;
 const IS_NEW = isSet('canary');
 const HAS_USER = `{ req.cook(${USER_COOKIE}) -m found }`;
 
-/** Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Elsewhere the other headers and the path must do. */
 const KIND_LINES = [
-  '  acl has_destination req.fhdr(sec-fetch-dest) -m found',
-  '  http-request set-var(txn.page) bool(true) if { req.fhdr(sec-fetch-dest) -m str document iframe frame } || !has_destination { req.fhdr(accept) -m beg text/html }',
-  '  acl is_static path -i -m end .js .mjs .css .wasm .map .woff .woff2 .png .jpg .jpeg .gif .svg .webp .avif .ico',
-  `  http-request set-var(txn.asset) bool(true) if !${isSet('page')} has_destination !{ req.fhdr(sec-fetch-dest) -m str empty websocket } || !${isSet('page')} is_static`,
+  ...ASSET_ACL_LINES,
+  `  http-request set-var(txn.page) bool(true) if ${IS_PAGE}`,
+  `  http-request set-var(txn.asset) bool(true) if ${IS_ASSET}`,
 ];
+/** The browser withholds the user's cookies from such a request, and new ones would overwrite them. */
+const IS_CROSS_SITE_POST = '{ var(txn.cross_site_post) -m found }';
 
 const isPreview = (canary: CanarySpec): string =>
   `{ req.hdr(${PREVIEW_HEADER}) -m str ${token(canary.token, 'token')} }`;
@@ -81,16 +82,17 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
   const unnamed = header === undefined ? '' : ` !{ ${header} -m found }`;
   // The next worker sets the cookies of a request that is forwarded to it.
   const record = (variable: string, value: string, condition: string): string =>
-    `  http-request set-var(txn.${variable}) ${value} if ${condition}${unnamed} !${asset} !${HAS_SUCCESSOR}`;
+    `  http-request set-var(txn.${variable}) ${value} if ${condition}${unnamed} !${asset} !${HAS_SUCCESSOR} !${IS_CROSS_SITE_POST}`;
   return [
     ...KIND_LINES,
+    '  http-request set-var(txn.cross_site_post) bool(true) if !METH_GET { req.fhdr(sec-fetch-site) -m str cross-site }',
     record('user', 'uuid', `!${HAS_USER}`),
     ...[`req.cook(${USER_COOKIE})`, ...(header === undefined ? [] : [header])].map(
       (key) => `  http-request set-var(txn.key) ${key}`,
     ),
     groupLine('var(txn.key)'),
     '  http-request set-var(txn.key) var(txn.user)',
-    ...(isLastStep ? [`${choose} !${HAS_USER}`] : unknownAssetLines(share, choose)),
+    ...(isLastStep ? [`${choose} !${HAS_USER}`] : unknownAssetLines(share)),
     `${choose} ${has(newPage)} || !${asset} ${moved} || ${page} ${isDue} || !${asset} !${has(oldPage)} ${isDue}`,
     ...(header === undefined
       ? []
@@ -109,22 +111,11 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
 }
 
 /**
- * An asset without a cookie goes to the old version, because its page may be older than the canary. It may also belong to a new
- * page in a browser that refuses cookies, so after a 404 the browser is sent to the new version. That request is not counted.
+ * An asset without a cookie goes to the old version, because its page may be older than the canary. The group without a key must
+ * only have requests that are divided at random.
  */
-function unknownAssetLines(share: number, choose: string): string[] {
-  if (share === 0) return [];
-  const marker = 'holdfast-version=new';
-  const unknown = `${isSet('asset')} !${isSet('key')}`;
-  const isRetry = `{ query -m end ${marker} }`;
-  return [
-    // The group without a key must only have requests that are divided at random.
-    `${groupLine('uuid')} if ${unknown}`,
-    `${choose} ${unknown} ${isRetry}`,
-    `  http-request unset-var(txn.began) if ${isRetry}`,
-    `  http-request set-var-fmt(txn.retry) ?%[query]&${marker} if ${unknown} !${isRetry} { req.fhdr(referer) -m found }`,
-    `  http-response redirect code 307 location %[var(txn.retry)] if { status 404 } ${isSet('retry')}`,
-  ];
+function unknownAssetLines(share: number): string[] {
+  return share === 0 ? [] : [`${groupLine('uuid')} if ${isSet('asset')} !${isSet('key')}`];
 }
 
 /** HAProxy skips a rule whose server is down, so another new instance is tried before the old version. */

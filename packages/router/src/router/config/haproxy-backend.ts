@@ -1,17 +1,18 @@
 /**
  * Generates a service's backend section of the HAProxy configuration.
  *
- * Invariants: a user of a stateful service goes to their sticky session's instance, or else to the owner in the map, or
- * else gets 503 with Retry-After. Those servers have weight 0, so load balancing never has a candidate and no user
- * reaches a random instance. No request follows the map before the stick table is synced, nor in a worker that is being
- * replaced.
+ * Invariants: a user with a sticky session goes to its instance, or else gets 503 with Retry-After. A new user goes to an owner
+ * in the map. Those servers have weight 0, so load balancing never has a candidate and no user reaches a random instance. Nobody
+ * who may have a session follows the map before the stick table is synced, and nobody does in a worker that is being replaced.
+ *
+ * With preferred affinity, the servers have weight, and a user whose instance is down or draining gets another one.
  *
  * With handoff there are no sticky sessions. The map decides, and if its owner is unreachable any instance will do,
  * because each one knows the owner or waits until it does.
  */
 import { address, quoted, token } from '@holdfast/base/haproxy';
 import { keyLines, keyNeeded, keysSetBy } from './key-lines.ts';
-import { reserveLines } from './assigned-cookie.ts';
+import { IS_FRESH, reserveLines } from './assigned-cookie.ts';
 import {
   STARTS_SESSION,
   deletesCookie,
@@ -21,9 +22,13 @@ import {
   STICK_KEY_VARIABLE,
   STORES_ENDED_FLAG,
 } from './ended-sessions.ts';
-import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
+import { freedFile } from './router-maps.ts';
+import { ownerLines, spareOwnerLines } from './owner-lines.ts';
+import { ASKED_SERVER_LINE, askedInstanceLines, ASKS_VERSION } from './skew-protection.ts';
+import { crossSiteLines } from './cross-site-lines.ts';
 import {
-  isSticky,
+  isStrict,
+  keepsUsers,
   type BackendSpec,
   type RouterSpec,
   type ServerSpec,
@@ -34,8 +39,9 @@ import { xxh64 } from '../../tables/xxh64.ts';
 import { rewriteLines } from './route-lines.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
-import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-sync.ts';
+import { SYNCED_FLAG, WAIT_FOR_SYNC } from './wait-for-sync.ts';
 import { canaryServerLines, versionLines } from './canary-lines.ts';
+import { EVENT_STREAM_LINE } from './event-streams.ts';
 import { latencyLines } from './latency-lines.ts';
 
 /** The peers section over which stick tables are replicated. */
@@ -71,8 +77,10 @@ function lastLines(service: string, spec: RouterSpec): string[] {
   const own = spec.backends.filter((backend) => backend.service === service);
   return [
     ...own.flatMap(versionLines),
+    ...askedInstanceLines(service),
     ...rewriteLines(service, spec),
     NEXT_WORKER_LINE,
+    ASKED_SERVER_LINE,
     ...own.flatMap(canaryServerLines),
   ];
 }
@@ -82,12 +90,13 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
   const { stateful } = backend;
   return [
     `backend ${service}`,
-    '  balance roundrobin',
+    ...(stateful?.isPreferred === true ? STAND_IN_LINES : ['  balance roundrobin']),
     ...(backend.hasTcpCheck === true ? [] : httpCheckLines(service, backend.readyPath)),
     ...checkTimeout(backend),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
     ...retryLines(backend, spec),
     ...latencyLines(backend),
+    EVENT_STREAM_LINE,
     ...(stateful === undefined
       ? [WAIT_FOR_INSTANCE_LINE, ...lastLines(service, spec)]
       : statefulLines(service, stateful, spec)),
@@ -96,6 +105,9 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     '',
   ];
 }
+
+/** Every router chooses the same stand-in for a user. */
+const STAND_IN_LINES = [`  balance hash var(${STICK_KEY_VARIABLE})`, '  hash-type consistent'];
 
 /** Without these lines, HAProxy's health check only opens a connection. */
 function httpCheckLines(service: string, path: string): string[] {
@@ -118,13 +130,14 @@ function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): s
 /**
  * Returns a server's parameters, for both the configuration and `add server`. A server that is added at runtime gets
  * none of the usual defaults: without the two pool settings, HAProxy opens a connection for every request, at three
- * times the cost. Idle connections are purged before Node.js would close them after 5 s.
+ * times the cost. HAProxy closes only half of the idle connections in each purge, and all must be gone before Node.js or Apache
+ * would close them after 5 s, because a request that crosses the closing is lost.
  * @param hasWeight see `isBalanced`
  */
 export function serverParameters(id: number, hasWeight: boolean, isHttp2?: boolean): string {
   const weight = hasWeight ? '' : ' weight 0';
   const checks = 'check inter 1s fastinter 200ms downinter 300ms fall 2 rise 1';
-  const pool = 'pool-max-conn -1 pool-purge-delay 2s';
+  const pool = 'pool-max-conn -1 pool-purge-delay 300ms';
   return `id ${id}${weight} ${checks} observe layer4 error-limit 1 on-error fastinter ${pool}${protocolOf(isHttp2)}`;
 }
 
@@ -145,7 +158,7 @@ function protocolOf(isHttp2 = false): string {
  * crashes when its server is deleted.
  */
 function retryLines(backend: BackendSpec, { retryReads = true }: RouterSpec): string[] {
-  const mayMove = !isSticky(backend);
+  const mayMove = !isStrict(backend);
   const mayRepeat = retryReads && backend.stateful?.pins !== false;
   const causes = [...(mayMove ? ['conn-failure'] : []), ...(mayRepeat ? ['empty-response'] : [])];
   return [
@@ -162,8 +175,8 @@ function retryLines(backend: BackendSpec, { retryReads = true }: RouterSpec): st
  */
 const STATEFUL_CHECK_MS = 10_000;
 
-function checkTimeout({ checkMs = 0, stateful }: BackendSpec): string[] {
-  const patience = Math.max(checkMs, stateful === undefined ? 0 : STATEFUL_CHECK_MS);
+function checkTimeout(backend: BackendSpec): string[] {
+  const patience = Math.max(backend.checkMs ?? 0, keepsUsers(backend) ? STATEFUL_CHECK_MS : 0);
   return patience === 0 ? [] : [`  timeout check ${patience}ms`];
 }
 
@@ -206,18 +219,6 @@ const HANDOFF_LINES = [
 ];
 
 /**
- * Routes the requests that match `condition` to the slot's owner, looking first in the delta map and then in the base
- * map.
- */
-function ownerLines(service: string, key: string, condition = 'TRUE'): string[] {
-  const changed = ownerExpression(key, changesFile(service));
-  return [
-    `  use-server %[${changed}] if ${condition} { ${changed} -m found }`,
-    `  use-server %[${ownerExpression(key, mapFile(service))}] if ${condition}`,
-  ];
-}
-
-/**
  * Whether a user follows the map is decided once for each request, and only such a user gets an entry stored, so the
  * requests of an existing sticky session store nothing. Matching an entry keeps it alive. A worker that forwards to its
  * successor must not match, because HAProxy does not sync an entry that is touched during the sync.
@@ -227,18 +228,28 @@ function stickTableLines(service: string, stateful: StatefulSpec, key: string, s
   const table = `stick-table type string len ${DIGEST_CHARACTERS} size ${STICK_TABLE_SIZE} expire ${idleMs}ms`;
   // A user without an entry has server id 0.
   const noPin = spec.fleet === undefined ? '0' : `-f ${freedFile(service)}`;
+  const isPreferred = stateful.isPreferred === true;
+  const follows = `  http-request set-var(txn.follows) bool(true) if is_new !${ASKS_VERSION}`;
   return [
     `  ${table} srvkey name ${STORES_ENDED_FLAG} peers ${PEERS}`,
     `  stick match var(${STICK_KEY_VARIABLE}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
     `  stick store-response var(${STICK_KEY_VARIABLE}) if ${STARTS_SESSION}`,
     `  http-request set-var(${STICK_KEY_VARIABLE}) ${key},${DIGEST}`,
+    ...crossSiteLines(stateful.key, DIGEST),
     `  acl is_new var(${STICK_KEY_VARIABLE}),table_server_id(${service}) -m int ${noPin}`,
     `  acl is_new ${hasEnded(service)}`,
-    `  http-request ${WAIT_FOR_SYNC} if !${IS_SYNCED} is_new !{ stopping }`,
-    `  http-request set-var(txn.follows) bool(true) if ${IS_SYNCED} is_new`,
+    ...(isPreferred
+      ? [follows, WAIT_FOR_INSTANCE_LINE]
+      : [
+          `  acl may_follow srv_is_up(${SYNCED_FLAG})`,
+          `  acl may_follow ${IS_FRESH}`,
+          `  http-request ${WAIT_FOR_SYNC} if !may_follow is_new !{ stopping }`,
+          `${follows} may_follow`,
+        ]),
     ...endedFlagLines(service, stateful.key, `${FOLLOWS_MAP} !{ stopping }`),
     ...lastLines(service, spec),
     ...ownerLines(service, key, FOLLOWS_MAP),
+    ...(isPreferred ? [] : spareOwnerLines(service, key, FOLLOWS_MAP)),
   ];
 }
 
@@ -249,7 +260,7 @@ function stickTableLines(service: string, stateful: StatefulSpec, key: string, s
  */
 function newCookieLines(userKey: StatefulSpec['key']): string[] {
   if (userKey.kind !== 'cookie') return [];
-  const sets = `{ res.cook(${userKey.name}) -m found } !{ ${deletesCookie(userKey.name)} }`;
+  const sets = `{ res.cook(${userKey.name}) -m found } !{ ${deletesCookie(userKey.name)} } !${ASKS_VERSION}`;
   return keysSetBy(userKey.name).flatMap((key) => [
     `  stick store-response '${key},${DIGEST}' if ${sets}`,
     `  http-response set-var(${GIVEN_KEY_VARIABLE}) '${key},${DIGEST}' if ${STARTS_SESSION} !{ var(${GIVEN_KEY_VARIABLE}) -m found } ${sets}`,
@@ -258,13 +269,8 @@ function newCookieLines(userKey: StatefulSpec['key']): string[] {
 
 const FOLLOWS_MAP = '{ var(txn.follows) -m found }';
 
-/**
- * A draining stateless server starts as `disabled`. With weight 0 in the file, it would keep that weight when it
- * becomes ready again.
- */
 function serverLine({ name, id, host, port, state }: ServerSpec, backend: BackendSpec): string {
-  const { stateful, isHttp2 } = backend;
-  const disabled = state === 'drain' && stateful === undefined ? ' disabled' : '';
-  const parameters = serverParameters(id, isBalanced(backend, name), isHttp2);
+  const disabled = state === 'drain' && !keepsUsers(backend) ? ' disabled' : '';
+  const parameters = serverParameters(id, isBalanced(backend, name), backend.isHttp2);
   return `  server ${token(name, 'instance')} ${address(host, port)} ${parameters}${disabled}`;
 }

@@ -4,7 +4,6 @@ import { UserError } from '@holdfast/base';
 import { haproxyArguments, haproxyConfig } from './haproxy-config.ts';
 import { freedList } from './router-maps.ts';
 import type { BackendSpec, RouterSpec } from './router-spec.ts';
-import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 
 const login: BackendSpec = {
   service: 'login',
@@ -60,7 +59,7 @@ test('with handoff there are no sticky sessions, and another instance takes requ
 test('a stateless service evaluates nothing about users, and only read-only requests are retried', () => {
   const config = haproxyConfig(spec);
   const web = section(config, 'backend web').join('\n');
-  assert.doesNotMatch(web, /stick|use-server %|req\./);
+  assert.doesNotMatch(web, /stick|map_ip\(web|req\./);
   assert.match(web, /^retry-on conn-failure empty-response$/m);
   const login = section(config, 'backend login').join('\n');
   assert.match(login, /^retry-on empty-response$/m);
@@ -76,12 +75,12 @@ test('only stateful services need the socket that carries stick tables across a 
 
 test('a request waits for the stick-table sync before it follows the map', () => {
   const login = section(haproxyConfig(spec), 'backend login');
-  const wait = login.findIndex((line) => line.startsWith('http-request lua.wait-for-pins if !{ srv_is_up('));
+  const wait = login.findIndex((line) => line.startsWith('http-request lua.wait-for-pins if !may_follow '));
   const follow = login.findIndex((line) => line.startsWith('http-request set-var(txn.follows) '));
   assert.ok(wait !== -1 && wait < follow);
-  assert.match(login[follow] ?? '', / if \{ srv_is_up\(holdfast_pins\/known\) \} is_new$/);
-  const uses = login.filter((line) => /^(use-server %|http-request set-var\(txn\.ended\))/.test(line));
-  assert.equal(uses.length, 3);
+  assert.match(login[follow] ?? '', / if is_new .* may_follow$/);
+  const uses = login.filter((line) => /^(use-server .*map_ip|http-request set-var\(txn\.ended\))/.test(line));
+  assert.ok(uses.length >= 3);
   for (const line of uses) assert.match(line, / if \{ var\(txn\.follows\) -m found \}/);
 });
 
@@ -164,8 +163,9 @@ const handingOver: BackendSpec = {
 
 test('a service with handoff has no sticky sessions and none of their machinery', () => {
   const config = haproxyConfig({ ...spec, backends: [handingOver] });
-  assert.doesNotMatch(config.replace(LATENCY_TABLE_LINE, ''), /stick|peers|wait-for-pins|txn\.follows/);
-  assert.match(config, /^ *use-server .*map_ip\(login\.map\)\] if TRUE$/m);
+  assert.doesNotMatch(config, /peers|wait-for-pins|txn\.follows/);
+  assert.doesNotMatch(section(config, 'backend login').join('\n'), /stick/);
+  assert.match(config, /^ *use-server .*map_ip\(login\.map\)\] if TRUE /m);
   assert.match(haproxyConfig(spec), /stick-table/);
 });
 
@@ -256,7 +256,7 @@ test('more routes, hosts and redirects change only the map, and a single route n
   const mapName = /\w+\.routes/g;
   assert.notEqual(many, few);
   assert.equal(many.replaceAll(mapName, ''), few.replaceAll(mapName, ''));
-  assert.doesNotMatch(haproxyConfig({ ...spec, routes: [{ path: '/', service: 'web' }] }), /use_backend/);
+  assert.doesNotMatch(haproxyConfig({ ...spec, routes: [{ path: '/', service: 'web' }] }), /use_backend %/);
   assert.doesNotMatch(haproxyConfig(spec), /txn\.(host|route|path|rate|log)|holdfast_redirect/);
 });
 

@@ -38,6 +38,7 @@ import { responseSections, routeLines } from './route-lines.ts';
 import { CLOSE_ON_SHUTDOWN_LINE, shutdownSection } from './router-shutdown.ts';
 import { hasStickySessions, type RouterSpec } from './router-spec.ts';
 import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
+import { assetLines, assetSections } from './skew-protection.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
 
@@ -69,6 +70,7 @@ export function haproxyConfig(spec: RouterSpec): string {
     ...spec.backends.flatMap((backend) => backendSection(backend, spec)),
     ...(hasStickySessions(spec) ? syncSection() : []),
     ...(hasStickySessions(spec) && spec.fleet !== undefined ? releasedSection() : []),
+    ...assetSections(spec),
     ...exporterSection(spec.sockets.runtime),
     ...shutdownSection(spec.ends === true),
     ...rateLimitSections(spec),
@@ -211,7 +213,7 @@ function frontendSection(spec: RouterSpec): string[] {
     '  http-response del-header Keep-Alive',
     ...maintenanceLines(spec),
     ...rateLimitLines(spec),
-    ...(spec.replica === undefined ? routeLines(spec) : [`  default_backend ${PRIMARY_SITE}`]),
+    ...(spec.replica === undefined ? routeLines(spec, assetLines()) : [`  default_backend ${PRIMARY_SITE}`]),
     '',
   ];
 }

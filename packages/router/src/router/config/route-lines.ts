@@ -15,18 +15,23 @@ const IS_ROUTED = `{ var(${ROUTE}) -m found }`;
 /** The variable with the request's path. `OPTIONS *` has none, and gets the route for `/`. */
 const PATH = 'txn.path';
 
-/** Returns the frontend's last lines. The most common application, with one service, evaluates nothing. */
-export function routeLines(spec: RouterSpec): string[] {
+/**
+ * Returns the frontend's last lines. The most common application, with one service, looks nothing up.
+ * @param exceptions the `use_backend` rules that come before the routes
+ */
+export function routeLines(spec: RouterSpec, exceptions: readonly string[] = []): string[] {
   const file = routeMap(spec)?.file;
   if (file !== undefined && !isByPathAlone(spec))
     return [
       `  http-request set-var(${PATH}) path`,
       ...lookupLines(spec, file),
+      ...exceptions,
       `  use_backend %[${field(1)}]`,
       `  default_backend ${NO_ROUTE_BACKEND}`,
     ];
   const fallback = spec.routes.find(({ path }) => path === '/')?.service;
   return [
+    ...exceptions,
     ...(file === undefined ? [] : [`  use_backend %[path,concat(/),map_beg(${file})]`]),
     `  default_backend ${fallback === undefined ? NO_ROUTE_BACKEND : token(fallback, 'service')}`,
   ];

@@ -67,9 +67,10 @@ export const EPOCH_ENTRY = '255.255.255.255';
 
 /**
  * Returns the HAProxy expression that looks up the owner in `map`, where `key` is the expression for the user's key.
+ * @param offset the distance of the slot from the user's own
  */
-export function ownerExpression(key: string, map: string): string {
-  return `${key},xxh32,mod(${SLOTS}),map_ip(${map})`;
+export function ownerExpression(key: string, map: string, offset = 0): string {
+  return `${key},xxh32,${offset === 0 ? '' : `add(${offset}),`}mod(${SLOTS}),map_ip(${map})`;
 }
 
 /** Returns the file name of a service's base map. */

@@ -141,6 +141,8 @@ export interface StatefulSpec {
    * true. With handoff it is false, because sessions follow the table.
    */
   readonly pins?: boolean | undefined;
+  /** Whether any instance can serve a user whose own is unavailable, because they share their sessions. */
+  readonly isPreferred?: boolean | undefined;
 }
 
 export interface ServerSpec {
@@ -150,24 +152,31 @@ export interface ServerSpec {
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /**
-   * A stateless server in `drain` gets no new requests. A stateful one keeps its users until the table and the sticky
-   * sessions change.
-   */
+  /** A server in `drain` gets no new requests, unless its service `keepsUsers`. */
   readonly state: 'ready' | 'drain';
 }
 
 interface Service {
-  readonly stateful?: { readonly pins?: boolean | undefined } | undefined;
+  readonly stateful?: Pick<StatefulSpec, 'pins' | 'isPreferred'> | undefined;
 }
 
 export function isSticky({ stateful }: Service): boolean {
   return stateful !== undefined && stateful.pins !== false;
 }
 
+/** Whether an instance keeps its users while it drains or is unready, until the table and the sticky sessions change. */
+export function keepsUsers({ stateful }: Service): boolean {
+  return stateful !== undefined && stateful.isPreferred !== true;
+}
+
+/** Whether no other instance can stand in for a user's own. */
+export function isStrict(backend: Service): boolean {
+  return isSticky(backend) && keepsUsers(backend);
+}
+
 /** Returns whether HAProxy may choose this server by itself. Any other has weight 0, and is only reached by a rule. */
 export function isBalanced(backend: Service & Pick<BackendSpec, 'split'>, server: string): boolean {
-  return !isSticky(backend) && (backend.split?.balanced.includes(server) ?? true);
+  return !isStrict(backend) && (backend.split?.balanced.includes(server) ?? true);
 }
 
 export function hasStickySessions({ backends }: { readonly backends: readonly Service[] }): boolean {

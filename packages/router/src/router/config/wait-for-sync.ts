@@ -17,10 +17,8 @@ const SOCKET_VARIABLE = 'HOLDFAST_RUNTIME';
 /** Tells a worker that there is nothing left to sync. */
 export const MARK_SYNCED_COMMAND = `set server ${SYNC_BACKEND}/${SYNCED_SERVER} state ready`;
 
-/**
- * The condition that the stick tables are synced. It also works in a stopping worker, whose backends count no servers.
- */
-export const IS_SYNCED = `{ srv_is_up(${SYNC_BACKEND}/${SYNCED_SERVER}) }`;
+/** The server that is up when the stick tables are synced, also in a stopping worker, whose backends count no servers. */
+export const SYNCED_FLAG = `${SYNC_BACKEND}/${SYNCED_SERVER}`;
 
 /** The action that holds a request until the stick tables are synced or it times out. */
 export const WAIT_FOR_SYNC = 'lua.wait-for-pins';
@@ -29,10 +27,10 @@ export const WAIT_FOR_SYNC = 'lua.wait-for-pins';
 export const SYNC_SCRIPT_FILE = 'wait-for-pins.lua';
 
 /**
- * The longest that a request waits, in ms. HAProxy stops waiting for a peer after 5 s, so a request only gets 503 if an
- * actual sync takes longer than this.
+ * The longest that a request waits, in ms. HAProxy waits 5 s for the former worker and then 5 s for its peers, and another 5 s
+ * after each peer that has not synced itself. A request must outlast that, or it gets 503 beside a ready instance.
  */
-const MAX_WAIT_MS = 6_000;
+const MAX_WAIT_MS = 30_000;
 /** The polling interval, in ms. */
 const POLL = 10;
 

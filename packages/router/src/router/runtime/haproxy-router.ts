@@ -26,6 +26,15 @@ import {
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer, SERVER_COMMANDS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';
+import { RequestProgress } from './request-progress.ts';
+import { prepareMap } from './swap-map.ts';
+import {
+  ASSETS_BACKEND,
+  parseVersions,
+  VERSIONS_FILE,
+  versionsMap,
+  type ServiceVersions,
+} from '../config/skew-protection.ts';
 import { TablePublisher } from './table-publisher.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { SYNC_BACKEND } from '../config/wait-for-sync.ts';
@@ -37,6 +46,8 @@ export interface ObservedRouter {
   /** Identifies the active configuration. */
   readonly generation: string | undefined;
   readonly backends: Readonly<Record<string, ObservedBackend>>;
+  /** The instances that are asked for missing assets. Absent between releases. */
+  readonly versions?: ServiceVersions;
 }
 
 export interface ObservedBackend {
@@ -57,6 +68,7 @@ const OWN_BACKENDS: ReadonlySet<string> = new Set([
   REDIRECT_BACKEND,
   SYNC_BACKEND,
   SHUTDOWN_BACKEND,
+  ASSETS_BACKEND,
 ]);
 
 /** Requests the statistics of the frontends, for all protocols. */
@@ -66,10 +78,12 @@ export class HaproxyRouter {
   readonly #socket: RuntimeSocket;
   readonly #counts = new SessionCounts(() => performance.now());
   readonly #publisher: TablePublisher;
+  readonly #progress: RequestProgress;
 
   constructor(socket: RuntimeSocket) {
     this.#socket = socket;
     this.#publisher = new TablePublisher(socket);
+    this.#progress = new RequestProgress(socket);
   }
 
   /**
@@ -77,8 +91,12 @@ export class HaproxyRouter {
    * @throws RouterUnreachable
    */
   async observe(signal?: AbortSignal): Promise<ObservedRouter> {
-    const [info = '', mapList = ''] = await this.#socket.askAll(['show info', 'show map'], signal);
-    const maps = mapNames(mapList).filter((map) => !isRouteMapFile(map));
+    const [info = '', mapList = '', versionList = ''] = await this.#socket.askAll(
+      ['show info', 'show map', `show map ${VERSIONS_FILE}`],
+      signal,
+    );
+    const versions = parseVersions(versionList);
+    const maps = mapNames(mapList).filter((map) => !isRouteMapFile(map) && map !== VERSIONS_FILE);
     const questions = [...maps.map((map) => `get map ${map} ${EPOCH_ENTRY}`), ...SERVER_COMMANDS];
     const replies = await this.#socket.askAll(questions, signal);
     const entries = new Map(maps.map((map, index) => [map, mapValue(replies[index] ?? '')]));
@@ -88,7 +106,11 @@ export class HaproxyRouter {
       const epoch = activeEpoch(entries.get(mapFile(service)), entries.get(changesFile(service)));
       backends[service] = epoch === undefined ? { servers } : { epoch, servers };
     }
-    return { generation: infoField(info, 'description'), backends };
+    return {
+      generation: infoField(info, 'description'),
+      backends,
+      ...(Object.keys(versions).length > 0 && { versions }),
+    };
   }
 
   /**
@@ -149,9 +171,9 @@ export class HaproxyRouter {
     await this.readyServer(service, server.name, signal);
   }
 
-  /** Stops new requests to a stateless server. Sticky sessions on a stateful server continue. */
+  /** Stops new requests to a server, and lets those in flight finish. HAProxy's own `drain` would let sticky users through. */
   async drainServer(service: string, name: string, signal?: AbortSignal): Promise<void> {
-    await this.#socket.tell(`set server ${service}/${name} state drain`, signal);
+    await this.#socket.tell(`set server ${service}/${name} state maint`, signal);
   }
 
   /** Enables a server. Its health checks are turned on too, because a partly added server has none yet. */
@@ -174,6 +196,23 @@ export class HaproxyRouter {
    */
   async cutRequests(service: string, name: string, signal?: AbortSignal): Promise<void> {
     await new ServerRemoval(this.#socket, { service, name }, signal).cutRequests();
+  }
+
+  async setVersions(versions: ServiceVersions, signal?: AbortSignal): Promise<void> {
+    const commit = await prepareMap(
+      this.#socket,
+      { map: VERSIONS_FILE, text: versionsMap(versions) },
+      signal,
+    );
+    await this.#socket.tell(commit, signal);
+  }
+
+  /**
+   * Counts the requests on a server that are worth waiting for, also those in former workers. Call it every few seconds.
+   * @throws RouterUnreachable
+   */
+  requestsInProgress(service: string, name: string): Promise<number> {
+    return this.#progress.count(service, name);
   }
 
   /** See `clearStickySessions`. */

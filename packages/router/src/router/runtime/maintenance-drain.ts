@@ -3,12 +3,11 @@
  * HAProxy's master can still reach.
  */
 import { orUndefined } from '@holdfast/base';
-import { RouterUnreachable, RuntimeSocket } from '@holdfast/base/haproxy';
-import { MASTER_SOCKET } from '../config/haproxy-config.ts';
+import { RouterUnreachable, type RuntimeSocket } from '@holdfast/base/haproxy';
 import { MAINTENANCE_VARIABLE } from '../config/maintenance-lines.ts';
 import { mustClose, openStreams, STREAM_GRACE_MS, type OpenStream } from './open-streams.ts';
 import { infoField } from './runtime-replies.ts';
-import { workerFamily } from './worker-family.ts';
+import { askWorker, workerFamily } from './worker-family.ts';
 
 /** A closed connection counts for this many ms more, in which its instance notices, and handles the last message. */
 const SETTLE_MS = 1_000;
@@ -48,19 +47,15 @@ export class MaintenanceDrain {
     if (id !== this.#maintenance.id) this.#maintenance = { id, since: this.#clock() };
     const { master, former } = workerFamily(info);
     this.#unresponsive = new Map([...this.#unresponsive].filter(([pid]) => former.includes(pid)));
-    // This path is short enough for a socket, and follows a folder that is moved.
-    const socket = new RuntimeSocket(`/proc/${master}/cwd/${MASTER_SOCKET}`);
     let open = 0;
-    for (const pid of former) open += await this.#drain(socket, pid, signal);
+    for (const pid of former) open += await this.#drain(master, pid, signal);
     const settling = this.#clock() - this.#closed.at < SETTLE_MS ? this.#closed.count : 0;
     return { generation: infoField(info, 'description'), open: open + settling };
   }
 
   /** @returns the number of streams that stay open */
-  async #drain(master: RuntimeSocket, pid: number, signal: AbortSignal | undefined): Promise<number> {
-    // The master keeps a connection open until it is told to quit.
-    const ask = (...commands: string[]): Promise<string> =>
-      master.ask([...commands.map((one) => `@!${pid} ${one}`), 'quit'].join('; '), signal);
+  async #drain(master: number, pid: number, signal: AbortSignal | undefined): Promise<number> {
+    const ask = (...commands: string[]): Promise<string> => askWorker({ master, pid }, commands, signal);
     try {
       // A worker that has shown this page has only the team's requests.
       const isTeams = (await ask(WHICH_MAINTENANCE)) === this.#maintenance.id;

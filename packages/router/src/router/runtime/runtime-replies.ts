@@ -8,6 +8,7 @@ import { EXPORTER_FRONTEND } from '../config/exporter.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { isLiveEntry } from '../config/ended-sessions.ts';
 import { SYNCED_SERVER } from '../config/wait-for-sync.ts';
+import { ATTEMPTS } from '../config/skew-protection.ts';
 import { LATENCY_TABLE } from '../config/latency-lines.ts';
 
 /** A server as the running router sees it. */
@@ -213,9 +214,9 @@ export function clientConnections(statistics: string): ClientConnections {
   };
 }
 
-/** Parses the output of `show table`, without the tables of rate limits and latencies. */
+/** Parses the output of `show table`, without the tables of rate limits, latencies and attempts. */
 export function sessionTables(reply: string): { name: string; size: number; used: number }[] {
   return [...reply.matchAll(/^# table: (\S+), .*\bsize:(\d+), used:(\d+)/gm)]
     .map(([, name = '', size, used]) => ({ name, size: Number(size), used: Number(used) }))
-    .filter(({ name }) => !name.startsWith(RATE_TABLE_PREFIX) && name !== LATENCY_TABLE);
+    .filter(({ name }) => !name.startsWith(RATE_TABLE_PREFIX) && name !== LATENCY_TABLE && name !== ATTEMPTS);
 }

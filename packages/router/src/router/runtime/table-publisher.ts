@@ -6,7 +6,7 @@
  * Between the two swaps of a full update the older epoch is reported, so an update that stops there is repeated.
  */
 import { OperationError } from '@holdfast/base';
-import { CommandRefused, type RuntimeSocket } from '@holdfast/base/haproxy';
+import type { RuntimeSocket } from '@holdfast/base/haproxy';
 import type { OwnerTable } from '../../owner-table.ts';
 import {
   changesFile,
@@ -16,10 +16,9 @@ import {
   mapFile,
   ownerMap,
 } from '../config/router-maps.ts';
-import { mapValue, preparedVersion } from './runtime-replies.ts';
+import { mapValue } from './runtime-replies.ts';
+import { prepareMap } from './swap-map.ts';
 
-/** A command and its payload must fit into HAProxy's 16 KiB buffer. */
-const PAYLOAD_BYTES = 12_000;
 /** The whole delta is resent with every later change, which is nearly free up to this many entries. */
 const FEW = 4_096;
 
@@ -88,15 +87,11 @@ export class TablePublisher {
 
   /** Replaces all entries of a map atomically. */
   async #swap(map: string, text: string, table: OwnerTable, signal: AbortSignal | undefined): Promise<void> {
-    const prepared = await this.#socket.ask(`prepare map ${map}`, signal);
-    const version = preparedVersion(prepared);
-    if (version === undefined) throw new CommandRefused(`prepare map ${map}`, prepared);
-    for (const payload of payloads(text))
-      await this.#socket.tell(`add map @${version} ${map} <<\n${payload}`, signal);
+    const commit = await prepareMap(this.#socket, { map, text }, signal);
     // If another writer has committed since our `prepare`, even between these two lines, HAProxy rejects the commit,
     // because it never commits a version older than the active one.
     if (isNewer(table, await this.#activeEpochs(table.service, signal)))
-      await this.#socket.tell(`commit map @${version} ${map}`, signal);
+      await this.#socket.tell(commit, signal);
   }
 
   async #activeEpochs(service: string, signal: AbortSignal | undefined): Promise<ActiveEpochs | undefined> {
@@ -118,19 +113,4 @@ function isNewer({ service, epoch }: OwnerTable, active: ActiveEpochs | undefine
 
 function entriesIn(map: string): number {
   return map.split('\n').length - 1;
-}
-
-/**
- * Splits a map into payloads of whole lines. The line break that the socket adds to each forms the empty line that ends
- * a payload.
- */
-function payloads(map: string): string[] {
-  const found: string[] = [];
-  for (let start = 0; start < map.length;) {
-    const end =
-      start + PAYLOAD_BYTES >= map.length ? map.length : map.lastIndexOf('\n', start + PAYLOAD_BYTES) + 1;
-    found.push(map.slice(start, end));
-    start = end;
-  }
-  return found;
 }
