@@ -367,6 +367,11 @@ spec:
                             pattern: ^\/[!-~]*$
                             maxLength: 1000
                             description: The path of the liveness probe, which must return 2xx.
+                          port:
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                            description: The port of the probes, by default the main one. If `ports` lacks it, it is added as `health`.
                           tcp:
                             type: boolean
                             description: Whether an instance is ready once its port accepts connections.
@@ -428,9 +433,18 @@ spec:
                                 minimum: 1
                                 maximum: 20
                                 description: The path segment that identifies the user, such as 2 for ann in /users/ann/orders.
+                              address:
+                                type: boolean
+                                description: With true, the client's IP address identifies the user, for clients without cookies.
                             x-kubernetes-validations:
-                              - rule: "[(has(self.header) && !(has(self.assign))), (has(self.query) && !(has(self.assign))), (has(self.path) && !(has(self.assign))), has(self.cookie)].exists_one(fits, fits)"
-                                message: must have exactly one of header, query, path, cookie
+                              - rule: "[(has(self.header) && !(has(self.assign))), (has(self.query) && !(has(self.assign))), (has(self.path) && !(has(self.assign))), (has(self.address) && !(has(self.assign))), has(self.cookie)].exists_one(fits, fits)"
+                                message: must have exactly one of header, query, path, address, cookie
+                          affinity:
+                            type: string
+                            enum:
+                              - strict
+                              - preferred
+                            description: "With preferred, a user whose instance is not ready gets another, which must share its sessions. Default: strict."
                           table:
                             type: string
                             enum:

@@ -1,6 +1,6 @@
 /** `holdfast status` shows the health of every component, once or continuously. */
 import { EXIT_FAILED, sleep, withTargetFlags } from '@holdfast/base';
-import { excerpt } from '@holdfast/base/text';
+import { excerpt, printable } from '@holdfast/base/text';
 import { backupWarnings, connect, targetFlags, type AppClient } from '@holdfast/client';
 import { schemaHint } from './operations/schema-hint.ts';
 import { problemsOf, type AppStatus } from '@holdfast/engine/status';
@@ -77,6 +77,17 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
       ...lines.map((line) => paint('dim', `  ${line}`)),
     ].join('\n');
   });
+  const checks = found.services
+    .flatMap((service) => service.instances)
+    .filter(({ id, state }) => state === 'unready' || (state === 'starting' && !failing.includes(id)))
+    .map(async ({ id }) => {
+      const lines = (await client.healthOutput(id))?.trimEnd().split(/\r?\n/);
+      if (lines === undefined) return [];
+      return [
+        `\nthe health check of ${id} says`,
+        ...lines.map((line) => paint('dim', `  ${printable(line)}`)),
+      ];
+    });
   const hint = await schemaHint(found, (id, lines) => client.lastLines(id, lines));
   const target = targetOf(options, context);
   const mayWait = isMigrating(found) || ['preparing', 'failed'].includes(found.backup?.state ?? '');
@@ -86,6 +97,7 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
   return [
     withTargetFlags(renderStatus(found, Date.now(), paint), targetFlags(options)),
     ...(await Promise.all(outputs)),
+    ...(await Promise.all(checks)).flat(),
     ...[causes, hint, comparisonNote(found, options), ...backupWarnings(found, options)].flatMap((text) =>
       text === undefined ? [] : ['', paint('yellow', text)],
     ),

@@ -97,6 +97,8 @@ export interface AppClient extends ApplicationControl {
   definition(): Promise<App>;
   /** Calls `onLine` for each selected line. With `follow` it resolves only when the target is interrupted. */
   logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void>;
+  /** Returns what the failing readiness check of an instance prints or responds, if that can be found out. */
+  healthOutput(id: string): Promise<string | undefined>;
   /** Returns the last lines that an instance or a component has written. */
   lastLines(id: string, count: number): Promise<readonly string[]>;
   /**

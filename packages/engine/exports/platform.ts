@@ -85,3 +85,4 @@ export {
   type ReleaseStep,
   type ReplicaSiteRole,
 } from '../src/release/state.ts';
+export { routedInstances, routedVersions } from '../src/platform/routed-instances.ts';

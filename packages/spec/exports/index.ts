@@ -41,6 +41,7 @@ export {
   PRIMARY_WAIT,
   servicesWithAccount,
   SQL_PROXY_PORTS,
+  STATEFUL_PORTS,
   USUAL_DATABASE_PORT,
 } from '../src/service-access.ts';
 export type { Build } from '../src/service-model.ts';
@@ -51,6 +52,7 @@ export {
   expandTemplate,
   layoutVariables,
   portsOf,
+  portVariable,
   templatesOf,
   variablesIn,
 } from '../src/service-variables.ts';

@@ -318,7 +318,7 @@ test('a missing key is placed at its parent', () => {
   assertProblem('\nservices: { web: { run: x } }', '2:1  name: missing');
   assertProblem(
     withService('stateful: { idle: 5m }'),
-    '5:5  services.web.stateful.key: missing; expected a map with exactly one of header, cookie, query, path; assign only beside cookie',
+    '5:5  services.web.stateful.key: missing; expected a map with exactly one of header, cookie, query, path, address; assign only beside cookie',
   );
 });
 
@@ -392,7 +392,7 @@ test('each key is validated by itself', () => {
       '{ assign: true }',
     ].map((key): [string, string] => [
       withService(`stateful: { key: ${key} }`),
-      '5:22  services.web.stateful.key: expected exactly one of header, cookie, query, path; assign only beside cookie',
+      '5:22  services.web.stateful.key: expected exactly one of header, cookie, query, path, address; assign only beside cookie',
     ]),
     [
       withService('stateful: { key: { cookie: "a;b" } }'),

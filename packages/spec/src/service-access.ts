@@ -21,6 +21,9 @@ export const USUAL_DATABASE_PORT = 3306;
 /** The ports of the SQL proxy in a pod, which it shares with the service. They are below the range of outgoing connections. */
 export const SQL_PROXY_PORTS = { proxyWrites: 23_306, proxyReads: 23_308, proxyMetrics: 23_380 } as const;
 
+/** The ports of the drain sidecar and of the handoff protocol, which share a stateful pod's address. */
+export const STATEFUL_PORTS = { drain: 23_390, sessions: 7071 } as const;
+
 /** Returns whether a service reaches the database through the SQL proxy. */
 export function hasSqlProxy({ database }: Pick<App, 'database'>, service: Service): boolean {
   const isManaged = database !== undefined && database.topology !== 'external';

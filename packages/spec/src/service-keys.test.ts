@@ -37,7 +37,16 @@ test('keys that contradict each other are refused, each with its reason', () => 
     [{ protocol: 'tcp', instances: { requests: 5 } }, /instances.requests: remove it/],
     [{ stateful: STICKY, strategy: 'recreate' }, /stateful: remove it: .* strategy: recreate prevents/],
     [{ stateful: STICKY, volumes: own }, /stateful: remove it: .* perInstance volume prevents/],
-    [{ stateful: STICKY, port: 9000 }, /web.port: Holdfast uses port 9000/],
+    [{ stateful: STICKY, port: 23_390 }, /web.port: Holdfast uses port 23390/],
+    [{ stateful: STICKY, health: { port: 23_390 } }, /web.health.port: Holdfast uses port 23390/],
+    [{ stateful: { ...STICKY, handoff: true }, port: 7071 }, /web.port: Holdfast uses port 7071/],
+    [{ stateful: { ...STICKY, handoff: true, affinity: 'preferred' } }, /affinity: remove it/],
+    [{ stateful: { key: { address: true, query: 'sid' } } }, /key: expected exactly one/],
+    [{ health: { port: 9000, command: 'true' } }, /health.port: remove it/],
+    [
+      { health: { port: 9000 }, ports: { health: { port: 9001 } } },
+      /health.port: ports.health is another port/,
+    ],
     [{ volumes: own, strategy: 'recreate' }, /strategy: remove it: .* one at a time/],
     [{ ports: { ssh: { port: 8080 } } }, /ports.ssh.port: the service already listens on 8080/],
     [

@@ -26,6 +26,8 @@ export interface Health {
   readonly ready: string;
   /** Replaces the HTTP readiness probe. A TCP or HTTP/2 service always has one. */
   readonly check?: { readonly kind: 'tcp' } | { readonly kind: 'command'; readonly command: string };
+  /** The name of the port that is probed, unless that is the main one. */
+  readonly portName?: string;
   /** The path of the liveness probe. Without one, an instance is alive while its process runs. */
   readonly live?: string;
   /** How long an instance may take to become ready for the first time, in ms. */
@@ -37,6 +39,8 @@ export interface Health {
 }
 
 export interface Stateful extends SessionOptions {
+  /** Set if the instances share their sessions, so that any of them can serve a user. */
+  readonly affinity?: 'preferred';
   readonly table: TableKind;
   /** How long a draining instance may keep its users, in ms. */
   readonly drain: number;

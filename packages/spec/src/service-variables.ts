@@ -29,6 +29,11 @@ function variableName(...words: readonly string[]): string {
   return ['HOLDFAST', ...words].join('_').toUpperCase().replaceAll('-', '_');
 }
 
+/** Returns the variable that tells an instance one of its further ports. */
+export function portVariable(name: string): string {
+  return variableName('port', name);
+}
+
 /** Where one instance finds what the file gives it. */
 export interface InstanceLayout {
   /** The folder below which the mounted files have their paths. */
@@ -45,7 +50,7 @@ export function layoutVariables(
   const entries = [
     ...(files === undefined ? [] : [[variableName('files'), layout.files] as const]),
     ...Object.keys(volumes).map((name) => [variableName('volume', name), layout.volume(name)] as const),
-    ...Object.keys(ports).map((name) => [variableName('port', name), layout.port(name)] as const),
+    ...Object.keys(ports).map((name) => [portVariable(name), layout.port(name)] as const),
   ];
   return Object.fromEntries(
     entries.flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),

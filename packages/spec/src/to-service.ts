@@ -1,12 +1,13 @@
 /** Converts a validated service into the model. Pure. */
 import { defined } from '@holdfast/base';
 import { shellWord } from '@holdfast/base/text';
-import type { UserKey } from '@holdfast/sessions/protocol';
+import { ADDRESS_KEY, type UserKey } from '@holdfast/sessions/protocol';
 import type {
   ContainerUser,
   FileSource,
   Health,
   Service,
+  Stateful,
   ValueSource,
   VariableSet,
   Volume,
@@ -14,6 +15,7 @@ import type {
 import type { AppFile } from './schema/app-schema.ts';
 import type { KeyInFile } from './schema/service-schema.ts';
 import type { EnvSource } from './schema/value-source.ts';
+import { DEFAULT_PORT } from './service-variables.ts';
 import { toPlacement, toResources } from './to-placement.ts';
 
 type ServiceInFile = AppFile['services'][string];
@@ -39,7 +41,7 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
     ...defined({ resources: toResources(reserved, file.resources, service.resources) }),
     ...(service.port === 'none' ? { isWorker: true } : {}),
     ...toAccess(service),
-    ...(stateful === undefined ? {} : { stateful: { ...stateful, key: toUserKey(stateful.key) } }),
+    ...(stateful === undefined ? {} : { stateful: toStateful(stateful) }),
     instances: { min, max, ...defined(load) },
     stop: service.stop,
     ...toProcess(service),
@@ -73,7 +75,8 @@ function commandOf({ command, args = [] }: ServiceInFile): string | undefined {
 }
 
 function toProcess(service: ServiceInFile): Partial<Service> {
-  const { workingDir, user, port, ports = {}, stopSignal } = service;
+  const { workingDir, user, port, stopSignal } = service;
+  const ports = namedPortsOf(service);
   const command = commandOf(service);
   const args = command === undefined ? service.args : undefined;
   return {
@@ -111,13 +114,32 @@ function toInputs({ envFrom = [], files = {}, volumes = {}, dependsOn }: Service
   });
 }
 
-function toHealth({
-  health: { live, timeout, headers, tcp, command, ...health },
-  protocol = 'http',
-}: ServiceInFile): Health {
-  const connect = tcp === true || protocol !== 'http' ? ({ kind: 'tcp' } as const) : undefined;
+/** The name of the probes' port, if the file gives it none. */
+export const HEALTH_PORT_NAME = 'health';
+
+/** A machine chooses each instance's ports, so the port of the probes needs a name like any other. */
+function namedPortsOf({
+  ports = {},
+  port = DEFAULT_PORT,
+  health,
+}: ServiceInFile): NonNullable<ServiceInFile['ports']> {
+  const declared = [port, ...Object.values(ports).map((named) => named.port)];
+  if (health.port === undefined || declared.includes(health.port)) return ports;
+  return { [HEALTH_PORT_NAME]: { port: health.port }, ...ports };
+}
+
+function toHealth(service: ServiceInFile): Health {
+  const { live, timeout, headers, tcp, command, port, ...health } = service.health;
+  const portName = Object.entries(namedPortsOf(service)).find(([, named]) => named.port === port)?.[0];
+  // Another port is taken to speak HTTP/1.1, whatever the main one speaks.
+  const lacksHttp = (service.protocol ?? 'http') !== 'http' && portName === undefined;
+  const connect = tcp === true || lacksHttp ? ({ kind: 'tcp' } as const) : undefined;
   const check = command === undefined ? connect : ({ kind: 'command', command } as const);
-  return { ...health, ...defined({ live, timeout, headers, check }) };
+  return { ...health, ...defined({ live, timeout, headers, check, portName }) };
+}
+
+function toStateful({ key, affinity, ...others }: NonNullable<ServiceInFile['stateful']>): Stateful {
+  return { key: toUserKey(key), ...others, ...(affinity === 'preferred' && { affinity }) };
 }
 
 function toUser(user: number | string): ContainerUser {
@@ -126,7 +148,8 @@ function toUser(user: number | string): ContainerUser {
 }
 
 /** The schema guarantees exactly one key. */
-function toUserKey({ header, cookie, assign = false, query, path }: KeyInFile): UserKey {
+function toUserKey({ header, cookie, assign = false, query, path, address }: KeyInFile): UserKey {
+  if (address === true) return ADDRESS_KEY;
   if (header !== undefined) return { kind: 'header', name: header };
   if (cookie !== undefined) return { kind: 'cookie', name: cookie, assign };
   if (query !== undefined) return { kind: 'query', name: query };

@@ -31,7 +31,7 @@ export function problemDiagnosis(): void {
       await app.quiet();
       const pod = await app.readyPod('login');
       const { name } = pod.metadata;
-      assert.equal((await fetch(`http://${pod.status?.podIP ?? ''}:9000/drain`)).status, 403);
+      assert.equal((await fetch(`http://${pod.status?.podIP ?? ''}:23390/drain`)).status, 403);
       await killIn(pod, 'notes.mjs', 'SIGSTOP');
       await app.until('its container has been restarted', WITHIN, async () => {
         const now = await app.get<Pod>(RESOURCE_TYPES.Pod, name);

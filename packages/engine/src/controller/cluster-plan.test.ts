@@ -297,12 +297,14 @@ test('unresponsive routers block no scale-down, and the annotations are removed 
   assert.deepEqual(steps(planned({ instances: marked, rollouts: { login: changing, pages: COMPLETE } })), []);
 });
 
-test('users move away from an instance that is draining or dead, and not from one that is only unready', () => {
+test('new users avoid an instance that is draining, dead or unready, unless none is ready', () => {
   const states = (state: InstanceObservation['state']): string[] =>
     steps(planned({ instances: [instance('a'), instance('b', { state })] }));
   assert.deepEqual(states('leaving'), ['publish-table login']);
   assert.deepEqual(states('dead'), ['publish-table login']);
-  assert.deepEqual(states('unready'), []);
+  assert.deepEqual(states('unready'), ['publish-table login']);
+  const unready = ['a', 'b'].map((id) => instance(id, { state: 'unready' }));
+  assert.deepEqual(steps(planned({ instances: unready })), []);
 });
 
 test('each difference from the desired state has a waiting reason, and a replaced object has none', () => {

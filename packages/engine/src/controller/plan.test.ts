@@ -205,7 +205,7 @@ test('an instance that restarted under the same name is removed from the router 
   assert.ok(kinds(input(back)).includes('unroute-instance login-1'));
 });
 
-test('an unresponsive instance keeps its users; a dead one loses them at once', () => {
+test('an unready, dead or draining instance gets no new users', () => {
   const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, table.epoch);
   const published = (state: InstanceObservation['state']): OwnerTable | undefined => {
@@ -213,7 +213,7 @@ test('an unresponsive instance keeps its users; a dead one loses them at once', 
     const steps = stepsOf(input(observation({ router, instances }), {}, { login: table }));
     return steps.flatMap((step) => (step.kind === 'publish-table' ? [step.table] : []))[0];
   };
-  assert.equal(published('unready'), undefined);
+  assert.deepEqual(published('unready')?.owners, ['login-2']);
   assert.deepEqual(published('dead')?.owners, ['login-2']);
   assert.deepEqual(published('leaving')?.owners, ['login-2']);
 });
@@ -238,7 +238,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
     const observed = observation({
       instances: [
         instance('login', 1, 'ready', { since: 0, startedAt: 0 }),
-        instance('login', 2, 'unready', { since: NOW }),
+        instance('login', 2, 'ready', { since: NOW }),
         instance('login', 3, 'ready', { since }),
       ],
       router: routerWith({ login: servers }, table.epoch),
@@ -249,7 +249,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
   };
   const first = planned(NOW, before) ?? assert.fail('it gets its first users');
   assert.equal(first.reason, 'login-3 is new');
-  assert.equal(planned(NOW - 1_000, first.table), undefined, 'it is too early for more');
+  assert.equal(planned(NOW - 1_000, first.table)?.reason, undefined, 'it is too early for more');
   const second = planned(NOW - 30_000, first.table) ?? assert.fail('it gets more');
   assert.equal(second.reason, 'login-3 warms up');
   const last = planned(NOW - 60_000, second.table) ?? assert.fail('it gets the rest');
@@ -397,6 +397,9 @@ class SimulatedMachine {
         return this.#servers(step.service, (servers) =>
           servers.map((s) => (s.name === step.id ? { ...s, draining: step.kind === 'drain-instance' } : s)),
         );
+      case 'set-versions':
+        this.#router = { ...this.#router, versions: step.versions };
+        return;
       case 'schedule-job':
       case 'start-job':
       case 'stop-job':

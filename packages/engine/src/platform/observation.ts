@@ -6,7 +6,7 @@ import type { BackupStatus } from '@holdfast/backup/status';
 import { needsOperator, type ComparisonStatus, type ServerState } from '@holdfast/mariadb-ha/status';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import type { ParticipantState } from '@holdfast/router/handoff';
-import type { RouterReport } from '@holdfast/router/plan';
+import type { RouterReport, ServiceVersions } from '@holdfast/router/plan';
 import type { Member } from '@holdfast/sessions/protocol';
 import type { LoadSample } from '../scaling/load.ts';
 import type { JobObservation } from './job-status.ts';
@@ -292,6 +292,10 @@ export interface RouterObservation {
   readonly backends: Readonly<Record<string, BackendObservation>>;
   /** Machine only: the running requests from before a reload, for each instance that drains or has lost its backend. */
   readonly earlierRequests?: Readonly<Record<string, number>>;
+  /** Machine only: how many of a draining instance's requests make progress, if it has any and its `stop` time is over. */
+  readonly inProgress?: Readonly<Record<string, number>>;
+  /** Machine only: the instances that are asked for missing assets. */
+  readonly versions?: ServiceVersions;
   /** Only during maintenance. */
   readonly openToUsers?: readonly OpenToUsers[];
   readonly url?: string;

@@ -4,6 +4,7 @@
  * progress.
  */
 import type { HandoffStep } from '@holdfast/router/handoff';
+import type { ServiceVersions } from '@holdfast/router/plan';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { jobId } from '@holdfast/spec/jobs';
 import type { InstanceStep } from '../scaling/rollout.ts';
@@ -77,6 +78,8 @@ export type ProcessStep =
   | { readonly kind: 'renew-certificate' }
   /** Starts an ACME order, which continues in the background. */
   | { readonly kind: 'order-certificate'; readonly host: string }
+  /** Names the instances that the router asks for an asset that one version lacks. */
+  | { readonly kind: 'set-versions'; readonly versions: ServiceVersions }
   | { readonly kind: 'route-instance'; readonly id: string; readonly service: string }
   | { readonly kind: 'drain-instance'; readonly id: string; readonly service: string }
   | { readonly kind: 'undrain-instance'; readonly id: string; readonly service: string }
@@ -206,6 +209,7 @@ export function componentOfStep(step: Step): string {
     case 'reload-router':
     case 'renew-certificate':
     case 'order-certificate':
+    case 'set-versions':
       return 'router';
     case 'publish-table':
       return step.table.service;
@@ -290,6 +294,10 @@ export function describeStep(step: Step): string {
       return 'load the new certificate';
     case 'order-certificate':
       return `order a certificate for ${step.host}`;
+    case 'set-versions':
+      return Object.keys(step.versions).length === 0
+        ? 'serve assets from one version again'
+        : `look for missing assets on ${Object.values(step.versions).flat().join(', ')}`;
     case 'route-instance':
       return 'add to the router';
     case 'drain-instance':

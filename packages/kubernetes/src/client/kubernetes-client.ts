@@ -23,6 +23,7 @@ import type {
 } from '@holdfast/engine/status';
 import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
 import type { App } from '@holdfast/spec';
+import { readPodHealthOutput } from './health-output.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { readDefinition } from './read-definition.ts';
 import { ClusterControl, PACE } from './app-control.ts';
@@ -127,6 +128,10 @@ export class KubernetesClient implements AppClient {
     const pods =
       query.about === 'controller' ? CONTROLLER_PODS : appPods((await this.app()).ref, query.about);
     await readPodLogs(this.#cluster.client, { ...pods, query, onLine }, this.#target);
+  }
+
+  async healthOutput(id: string): Promise<string | undefined> {
+    return readPodHealthOutput(await this.app(), id);
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {

@@ -52,6 +52,7 @@ import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
+import { earlierVersions } from './routers/earlier-versions.ts';
 import { refusedPods } from './refused-pods.ts';
 import { type ConnectRouters, tokenSecret } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
@@ -161,6 +162,7 @@ export class ClusterPlatform {
       ...rendering,
       oneNodeVolumes: oneNodeVolumes(app, storage),
       occupants: occupantsOf(app, this.#input.view, this.#ref()),
+      earlierVersions: earlierVersions(app, this.#input.view, this.#ref()),
       isBeingReleased: accepted !== app,
       ...(serving.services.length > 0 && { accepted }),
     };

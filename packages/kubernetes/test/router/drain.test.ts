@@ -3,17 +3,19 @@ import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { TOKEN_HEADER } from '../../src/platform/routers/router-state.ts';
-import { serveDrain } from '../../src/daemon/drain/drain-server.ts';
+import { DRAIN_PORT, serveDrain } from '../../src/daemon/drain/drain-server.ts';
 import { eventually, HOST } from '@holdfast/router/testing/haproxy';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';
 import { loopback } from './loopback.ts';
 import { KeepAliveLoad, request } from './request.ts';
 import { ServiceAddress } from './service-address.ts';
-import { Shop } from './shop.ts';
+import { structureMap } from './fake-api.ts';
+import { Shop, STRUCTURE } from './shop.ts';
 import { soak } from '@holdfast/testing/soak';
 
 let shop = new Shop();
@@ -50,7 +52,16 @@ async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sid
   const termination = { file: join(folder, 'begun'), within: 300 };
   // This simulates a restart of the pod's sandbox.
   await writeFile(termination.file, '');
-  const settings = { service: 'login', instance: 'login-a', routers, tokenFile, host, drain, termination };
+  const settings = {
+    service: 'login',
+    instance: 'login-a',
+    routers,
+    tokenFile,
+    host,
+    drain,
+    linger: 0,
+    termination,
+  };
   const served = serveDrain(settings, (text) => lines.push(text), over.signal);
   resources.defer(async () => {
     over.abort();
@@ -58,9 +69,9 @@ async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sid
   });
   await eventually(
     'it lives',
-    async () => (await fetch(`http://${host}:9000/live`).catch(() => undefined))?.ok === true,
+    async () => (await fetch(`http://${host}:${DRAIN_PORT}/live`).catch(() => undefined))?.ok === true,
   );
-  const request = async (): Promise<number> => (await fetch(`http://${host}:9000/drain`)).status;
+  const request = async (): Promise<number> => (await fetch(`http://${host}:${DRAIN_PORT}/drain`)).status;
   const terminate = (): Promise<void> => writeFile(termination.file, '');
   return { lines, request, terminate, drain: () => terminate().then(request) };
 }
@@ -93,6 +104,29 @@ test('an instance may stop when the table no longer includes it and its users ar
   assert.equal((await login(router, 'alice')).body, 'login-a');
   assert.equal(await drained, 200);
   assert.equal((await login(router, 'alice')).body, 'login-b');
+});
+
+test('with preferred affinity, an instance may stop when its requests have ended, without the controller', async () => {
+  const backends = STRUCTURE.backends.map((one) =>
+    one.stateful ? { ...one, stateful: { ...one.stateful, isPreferred: true } } : one,
+  );
+  shop.api.set(structureMap({ ...STRUCTURE, backends }));
+  const leaving = await shop.instance('login', 'login-a');
+  await shop.instance('login', 'login-b');
+  shop.own('login-a');
+  const router = await shop.readyRouter(2);
+  const pod = await sidecar(router.host);
+  assert.equal((await login(router, 'alice')).body, 'login-a');
+  const arrived = Promise.withResolvers<ServerResponse>();
+  leaving.answer = (_, response) => arrived.resolve(response);
+  const slow = login(router, 'alice');
+  const response = await arrived.promise;
+  shop.show('login', leaving, { terminating: true });
+  const drained = pod.drain();
+  await eventually('only the request is left', () => said(pod, /2: 1 user$/));
+  for (const user of ['alice', 'bob']) assert.equal((await login(router, user)).body, 'login-b');
+  response.end('finished');
+  assert.deepEqual([(await slow).body, await drained], ['finished', 200]);
 });
 
 test('every router has to agree, and one that is not serving yet has not', async () => {
@@ -128,7 +162,7 @@ test('a client that disconnects leaves nothing behind, and can ask again', async
   const pod = await sidecar(loopback(2));
   await pod.terminate();
   const leaves = new AbortController();
-  const asked = fetch(`http://${POD}:9000/drain`, { signal: leaves.signal }).catch(() => 'gone');
+  const asked = fetch(`http://${POD}:${DRAIN_PORT}/drain`, { signal: leaves.signal }).catch(() => 'gone');
   await eventually('it waits', () => said(pod, /does not answer/));
   leaves.abort();
   assert.equal(await asked, 'gone');

@@ -72,6 +72,29 @@ test('stateless instances are added, terminated and removed under load, without 
   assert.equal(await router.worker(), worker);
 });
 
+test("a router avoids an unready pod whose port is open, and finds each version's assets without a reload", async () => {
+  const old = await shop.instance('web', 'web-a');
+  const next = await shop.instance('web', 'web-b');
+  for (const instance of [old, next])
+    instance.answer = ({ url }, response) =>
+      void response.writeHead(url === '/' || url === `/${instance.name}.js` ? 200 : 404).end(instance.name);
+  shop.own();
+  const router = await shop.readyRouter(2);
+  const worker = await router.worker();
+  const answers = async (path: string): Promise<string> => {
+    const all = await Promise.all(USERS.map(() => request({ host: router.host, path })));
+    return [...new Set(all.map(({ status, body }) => `${status} ${body}`))].join();
+  };
+  shop.show('web', old, { ready: false });
+  await eventually('only the ready one serves', async () => (await answers('/')) === '200 web-b');
+  shop.show('web', old, { terminating: true });
+  assert.equal(await answers('/web-a.js'), '404 web-b');
+  shop.api.set(structureMap({ ...STRUCTURE, earlierVersions: [['uid-of-web-a']] }));
+  await eventually('the old version is asked', async () => (await answers('/web-a.js')) === '200 web-a');
+  assert.equal(await answers('/'), '200 web-b');
+  assert.equal(await router.worker(), worker);
+});
+
 test('routers serve a stateless application, even while other routers are added', async () => {
   const backends = STRUCTURE.backends.filter(({ stateful }) => stateful === undefined);
   shop.api.set(structureMap({ ...STRUCTURE, routes: [{ path: '/', service: 'web' }], backends }));

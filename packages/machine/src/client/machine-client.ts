@@ -27,6 +27,7 @@ import type { ExplainRequest, Explanation } from '@holdfast/router/tables';
 import type { App } from '@holdfast/spec';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { controlSocket } from '../platform/state/state-folder.ts';
+import { readHealthOutput } from '../platform/instances/health-output.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { lastOutput, readLogs } from './log-reader.ts';
@@ -115,6 +116,10 @@ export class MachineClient implements AppClient {
     const { state } = this.location;
     await checkStateFolder(state);
     await readLogs(state.logs, query, onLine, this.#target.interrupted);
+  }
+
+  healthOutput(id: string): Promise<string | undefined> {
+    return readHealthOutput(this.location.state.logs, id);
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {

@@ -270,6 +270,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
         return this.#router.renewCertificate(current);
       case 'order-certificate':
         return this.#router.orderCertificate(current, step.host);
+      case 'set-versions':
+        return this.#router.setVersions(step.versions);
       case 'route-instance':
         return this.#router.route(current, seen, step.id);
       case 'drain-instance':

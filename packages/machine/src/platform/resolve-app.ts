@@ -252,7 +252,7 @@ function structureOf(
     ...(isHttp2 && { isHttp2 }),
     ready: health.ready,
     timeout: health.timeout,
-    check: health.check?.kind,
+    check: health.check?.kind ?? health.portName,
     stateful,
   }));
   const certificates = [tlsSecrets(tls).length, tls?.acme?.hosts, acmeThumbprint];

@@ -65,9 +65,14 @@ const headerValue = text('text of one line, such as shop.example', {
   longest: 1_000,
 }).describe('The value of the header.');
 
-const health = group('ready, live, tcp, command, start, timeout, headers', {
+const health = group('ready, live, port, tcp, command, start, timeout, headers', {
   ready: httpPath.default('/ready').describe('The path of the readiness probe, which must return 2xx.'),
   live: httpPath.optional().describe('The path of the liveness probe, which must return 2xx.'),
+  port: wholeNumber(1, 65_535)
+    .optional()
+    .describe(
+      'The port of the probes, by default the main one. If `ports` lacks it, it is added as `health`.',
+    ),
   tcp: trueOrFalse.optional().describe('Whether an instance is ready once its port accepts connections.'),
   command: shellCommand.optional().describe('A command that exits with 0 while the instance is ready.'),
   start: duration('1s', '1h', '30s').describe('How long an instance may take to become ready.'),
@@ -82,7 +87,7 @@ const health = group('ready, live, tcp, command, start, timeout, headers', {
     .describe('The request headers of the probes, for a service that requires its own host name or HTTPS.'),
 });
 
-const ONE_KEY = 'exactly one of header, cookie, query, path; assign only beside cookie';
+const ONE_KEY = 'exactly one of header, cookie, query, path, address; assign only beside cookie';
 
 function hasOneKey({ assign, ...keys }: Readonly<Record<string, unknown>>): boolean {
   return Object.keys(keys).length === 1 && (assign === undefined || 'cookie' in keys);
@@ -101,6 +106,10 @@ const key = z
       path: wholeNumber(1, 20)
         .optional()
         .describe('The path segment that identifies the user, such as 2 for ann in /users/ann/orders.'),
+      address: z
+        .literal(true, { error: 'true' })
+        .optional()
+        .describe("With true, the client's IP address identifies the user, for clients without cookies."),
     },
     { error: `a map with ${ONE_KEY}` },
   )
@@ -108,13 +117,22 @@ const key = z
   .meta({
     description: 'The part of a request that identifies the user.',
     oneOf: [
-      ...['header', 'query', 'path'].map((name) => ({ required: [name], not: { required: ['assign'] } })),
+      ...['header', 'query', 'path', 'address'].map((name) => ({
+        required: [name],
+        not: { required: ['assign'] },
+      })),
       { required: ['cookie'] },
     ],
   });
 
-const stateful = group('key, table, idle, drain, warmup, nodeTimeout, handoff', {
+const stateful = group('key, affinity, table, idle, drain, warmup, nodeTimeout, handoff', {
   key,
+  affinity: z
+    .enum(['strict', 'preferred'], { error: 'strict or preferred' })
+    .default('strict')
+    .describe(
+      'With preferred, a user whose instance is not ready gets another, which must share its sessions.',
+    ),
   table: z
     .enum(['steady', 'maglev', 'ring', 'rendezvous'], { error: 'steady, maglev, ring or rendezvous' })
     .default('steady')

@@ -3,7 +3,8 @@
  * after the schema has passed. Pure.
  */
 import type { App, Resources, Service } from '../model.ts';
-import { hasSqlProxy, SQL_PROXY_PORTS, USUAL_DATABASE_PORT } from '../service-access.ts';
+import { HEALTH_PORT_NAME } from '../to-service.ts';
+import { hasSqlProxy, SQL_PROXY_PORTS, STATEFUL_PORTS, USUAL_DATABASE_PORT } from '../service-access.ts';
 import { portsOf } from '../service-variables.ts';
 import { hasOwnVolumes } from '../volumes.ts';
 import type { ServiceSpec, AppSpec } from '../schema/app-schema.ts';
@@ -23,8 +24,14 @@ export function serviceFindings(app: App, spec: AppSpec): RuleFinding[] {
         ...checkAccess(service, written),
         ...checkHealth(service, written),
         ...checkStateful(service, written),
+        ...checkAddressKey(app, service, written),
         ...(hasSqlProxy(app, service)
-          ? checkTakenPorts(service, [...Object.values(SQL_PROXY_PORTS), ...hostPort], 'for its SQL proxy')
+          ? checkTakenPorts(
+              service,
+              written,
+              [...Object.values(SQL_PROXY_PORTS), ...hostPort],
+              'for its SQL proxy',
+            )
           : []),
         ...checkRollout(app, service, written),
         ...checkPorts(app, service),
@@ -80,24 +87,41 @@ function checkHealth(service: Service, written: ServiceSpec): RuleFinding[] {
     return refused(
       written.health,
       path,
-      ['ready', 'live', 'tcp', 'headers'],
+      ['ready', 'live', 'port', 'tcp', 'headers'],
       'a service with port: none can only be checked by a command',
     );
-  if (check === undefined) return [];
+  const portFindings = checkHealthPort(service, written);
+  if (check === undefined) return portFindings;
+  const probesMainPort = service.health.portName === undefined;
   const why = `the readiness check is a ${check.kind === 'tcp' ? 'TCP connection' : 'command'}`;
   return [
+    ...portFindings,
     ...refused(written.health, path, ['ready'], why),
     ...(live === undefined ? refused(written.health, path, ['headers'], why) : []),
     ...(check.kind === 'tcp' ? [] : refused(written.health, path, ['tcp'], why)),
-    ...(service.isTcp ? refused(written.health, path, ['live'], 'a tcp service does not answer HTTP') : []),
-    ...(service.isHttp2
+    ...(service.isTcp && probesMainPort
+      ? refused(written.health, path, ['live'], 'a tcp service does not answer HTTP')
+      : []),
+    ...(service.isHttp2 && probesMainPort
       ? refused(written.health, path, ['live'], 'probes use HTTP/1.1, and an h2c service does not')
       : []),
   ];
 }
 
-/** The ports of the handoff protocol and of the drain sidecar, which share the pod's address. */
-const STATEFUL_PORTS = [7071, 9000];
+function checkHealthPort(service: Service, written: ServiceSpec): RuleFinding[] {
+  const { check, live } = service.health;
+  const probed = written.health?.port;
+  if (check?.kind === 'command' && live === undefined)
+    return refused(written.health, pathOf(service, 'health'), ['port'], 'the readiness check is a command');
+  if (probed === undefined || portsOf(service).some(({ port }) => port === probed)) return [];
+  return [
+    wrongValue(
+      pathOf(service, 'health', 'port'),
+      `ports.${HEALTH_PORT_NAME} is another port`,
+      `its number, or a name for ${probed} under ports`,
+    ),
+  ];
+}
 
 function checkStateful(service: Service, written: ServiceSpec): RuleFinding[] {
   if (service.stateful === undefined) return [];
@@ -117,7 +141,32 @@ function checkStateful(service: Service, written: ServiceSpec): RuleFinding[] {
         )
       : []),
     ...reasons.flatMap((why) => refused(written, pathOf(service), ['stateful'], why)),
-    ...checkTakenPorts(service, STATEFUL_PORTS, 'in the pods of a stateful service'),
+    ...(service.stateful.handoff && service.stateful.affinity === 'preferred'
+      ? refused(
+          written.stateful,
+          pathOf(service, 'stateful'),
+          ['affinity'],
+          'with handoff, every instance already forwards a user to their session',
+        )
+      : []),
+    ...checkTakenPorts(service, written, [STATEFUL_PORTS.drain], 'in the pods of a stateful service'),
+    ...(service.stateful.handoff
+      ? checkTakenPorts(service, written, [STATEFUL_PORTS.sessions], 'for session handoff')
+      : []),
+  ];
+}
+
+/** Kubernetes otherwise gives each connection the address of whichever node it arrives at. */
+function checkAddressKey({ router }: App, service: Service, written: ServiceSpec): RuleFinding[] {
+  const hidesAddresses = router.service !== 'ClusterIP' && router.externalTrafficPolicy === undefined;
+  if (written.stateful?.key.address !== true || !hidesAddresses || router.trustedProxies !== undefined)
+    return [];
+  return [
+    wrongValue(
+      pathOf(service, 'stateful', 'key', 'address'),
+      `behind a ${router.service}, the routers see the nodes' addresses instead of the clients'`,
+      'router.externalTrafficPolicy: Local beside it',
+    ),
   ];
 }
 
@@ -151,12 +200,21 @@ function checkNames({ services, database }: App, service: Service, written: Serv
   ];
 }
 
-function checkTakenPorts(service: Service, taken: readonly number[], use: string): RuleFinding[] {
+function checkTakenPorts(
+  service: Service,
+  written: ServiceSpec,
+  taken: readonly number[],
+  use: string,
+): RuleFinding[] {
+  const pathOfNamed = (name: string): RuleFinding['path'] =>
+    written.ports?.[name] === undefined
+      ? pathOf(service, 'health', 'port')
+      : pathOf(service, 'ports', name, 'port');
   return portsOf(service)
     .filter(({ port }) => taken.includes(port))
     .map(({ port, name, isMain }) =>
       wrongValue(
-        isMain ? pathOf(service, 'port') : pathOf(service, 'ports', name, 'port'),
+        isMain ? pathOf(service, 'port') : pathOfNamed(name),
         `Holdfast uses port ${port} ${use}`,
         'another port',
       ),

@@ -13,7 +13,7 @@ const app = parseApp(
   'holdfast.yaml',
 );
 
-test('an unready instance keeps its slots, unless its node is silent', () => {
+test('an unready instance loses its slots, and one that is coming back keeps them while the router lacks it', () => {
   const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const ownersWith = (second: Partial<InstanceObservation>): unknown[] => {
     const instances = [sampleInstance('login-1'), sampleInstance('login-2', second)];
@@ -32,6 +32,7 @@ test('an unready instance keeps its slots, unless its node is silent', () => {
       (step) => 'table' in step && step.table.owners,
     );
   };
-  assert.deepEqual(ownersWith({ state: 'unready' }), []);
+  assert.deepEqual(ownersWith({ state: 'starting' }), []);
+  assert.deepEqual(ownersWith({ state: 'unready' }), [['login-1']]);
   assert.deepEqual(ownersWith({ state: 'unready', isNodeSilent: true }), [['login-1']]);
 });

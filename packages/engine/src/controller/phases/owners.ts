@@ -1,8 +1,8 @@
 /**
  * Plans the owner table of a service without handoff, on both platforms. Pure.
  *
- * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
- * instance is not, and neither is one on a silent node: its users stay through their sticky sessions, and new ones need not wait.
+ * The table only places new users, since the others stay through their sticky sessions. So an instance that is dead, draining or
+ * on a silent node is no owner, and an unready one is only while no other is ready.
  */
 import { listed } from '@holdfast/base/text';
 import type { TableKind } from '@holdfast/router/options';
@@ -42,10 +42,8 @@ export function planOwners(
   const backend = input.observed.router.backends[service.name] ?? { servers: [] };
   const owners = new Set(table?.owners);
   const both = sideBySide(servingOf(input.desired), service.name);
-  const candidates = withUsers(
-    both,
-    instances.filter((i) => isMember(i, backend, owners)),
-  );
+  const possible = instances.filter((i) => isMember(i, backend, owners));
+  const candidates = withoutUnready(withUsers(both, possible), backend);
   const members = membersOf(service, candidates, { table, now: input.observed.now });
   const planned = plannedTable(table, service, members, slotSplit(both, candidates));
   if (planned === undefined) return [];
@@ -66,6 +64,20 @@ function withUsers(
   return chosen.length > 0 || both === undefined
     ? chosen
     : instances.filter((i) => sideOf(both, i) === 'old');
+}
+
+/**
+ * After a full restart the former owners come back one by one. Each keeps its slots while the router does not have it yet, and
+ * sends its new users to another.
+ */
+function withoutUnready(
+  instances: readonly InstanceObservation[],
+  { servers }: BackendObservation,
+): readonly InstanceObservation[] {
+  if (!instances.some(({ state }) => state === 'ready')) return instances;
+  const isComingBack = ({ id, state, host }: InstanceObservation): boolean =>
+    state === 'starting' && !servers.some((server) => server.name === id && server.host === host);
+  return instances.filter((one) => one.state === 'ready' || isComingBack(one));
 }
 
 /** Returns the instances with their current warm-up weights. */
@@ -126,7 +138,6 @@ function isMember(
   switch (instance.state) {
     case 'ready':
       return owners.has(instance.id) || backend.servers.some((s) => s.name === instance.id);
-    // After a full restart the former owners come back one by one, and keep their slots meanwhile.
     case 'starting':
     case 'unready':
       return owners.has(instance.id) && instance.isNodeSilent !== true;
@@ -151,14 +162,17 @@ function ownersReason(
   if (before.length === 0) return 'the first owners';
   const isLeaving = (id: string): boolean =>
     instances.some((one) => one.id === id && (one.state === 'leaving' || one.state === 'stopping'));
+  const isUnready = (id: string): boolean =>
+    instances.some((one) => one.id === id && one.state === 'unready');
   const gone = before.filter((id) => members.every((member) => member.id !== id));
   const added = members.filter(({ id }) => !before.includes(id));
   const warming = members.filter(({ id, weight }) => weight < WARM && before.includes(id));
   const words = [
     ...sentence(added.map(idOf), 'is new', 'are new'),
     ...sentence(gone.filter(isLeaving), 'leaves', 'leave'),
+    ...sentence(gone.filter(isUnready), 'is not ready', 'are not ready'),
     ...sentence(
-      gone.filter((id) => !isLeaving(id)),
+      gone.filter((id) => !isLeaving(id) && !isUnready(id)),
       'has stopped',
       'have stopped',
     ),

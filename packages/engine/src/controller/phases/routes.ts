@@ -2,15 +2,19 @@
  * The routes phase on a machine starts or reloads HAProxy, decides which instances it has as servers, and plans the
  * owner tables. Pure.
  */
-import { hasSameAddress, planServers, type DesiredBackendServer } from '@holdfast/router/plan';
+import { isDeepStrictEqual } from 'node:util';
+import { keepsUsers, type BackendSpec } from '@holdfast/router/config';
+import { hasSameAddress, planServers, serverStateOf, type DesiredBackendServer } from '@holdfast/router/plan';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { listeningServices, type Service } from '@holdfast/spec';
+import { backendsOf } from '../../platform/app-backends.ts';
+import { routedInstances, routedVersions } from '../../platform/routed-instances.ts';
 import type { InstanceObservation, RouterObservation } from '../../platform/observation.ts';
 import type { MachineStep, ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
-import { servingOf, withServing } from '../../release/serving.ts';
+import { servingOf, versionSplits, withServing } from '../../release/serving.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
@@ -43,24 +47,42 @@ function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
 
 function planBackends(input: PhaseInput): PhasePlan<MachineStep> {
   const { steps, waiting } = planCertificates(input.observed.router);
-  const services = listeningServices(input.desired.active?.app ?? { services: [] });
-  return { steps: [...steps, ...services.flatMap((service) => planBackend(service, input))], waiting };
+  const app = input.desired.active?.app;
+  if (app === undefined) return { steps, waiting };
+  const backends = backendsOf(app, versionSplits(app, servingOf(input.desired)));
+  const ofServices = listeningServices(app).flatMap((service) => {
+    const backend = backends.find((one) => one.service === service.name);
+    return backend === undefined ? [] : planBackend(service, backend, input);
+  });
+  return { steps: [...steps, ...planVersions(backends, input), ...ofServices], waiting };
+}
+
+type Backend = Omit<BackendSpec, 'servers'>;
+
+function planVersions(backends: readonly Backend[], { observed }: PhaseInput): MachineStep[] {
+  const versions = routedVersions(backends, observed.instances);
+  return isDeepStrictEqual(versions, observed.router.versions ?? {})
+    ? []
+    : [{ kind: 'set-versions', versions }];
 }
 
 const STEP_OF = { add: 'route-instance', drain: 'drain-instance', undrain: 'undrain-instance' } as const;
 
-function planBackend(service: Service, input: PhaseInput): MachineStep[] {
+function planBackend(service: Service, backend: Backend, input: PhaseInput): MachineStep[] {
   const { name, stateful } = service;
   const instances = input.observed.instances.filter((i) => i.service === name);
   const present = input.observed.router.backends[name]?.servers ?? [];
   const unwanted = new Map(instances.map((i) => [i.id, whyUnwanted(i, input.tables[name])]));
   const hasServer = (id: string): boolean => present.some((server) => server.name === id);
+  const routed = routedInstances(name, instances);
+  const isClosed = (id: string): boolean =>
+    routed.some((one) => one.name === id && serverStateOf(one, routed, backend) === 'drain');
   const { changes, removals } = planServers({
     latest: instances
       .filter(({ id }) => unwanted.get(id) === undefined)
-      .map((i) => desiredServer(i, hasServer(i.id))),
+      .map((i) => desiredServer(i, hasServer(i.id), isClosed(i.id))),
     present,
-    isStateful: stateful !== undefined,
+    keepsUsers: keepsUsers(backend),
     // An instance with a new address is a new process, so the sticky sessions of the old one must be cleared.
     isSame: hasSameAddress,
   });
@@ -92,11 +114,17 @@ function whyUnwanted(
 }
 
 /** An instance is added only when it is ready and responsive. */
-function desiredServer(instance: InstanceObservation, hasServer: boolean): DesiredBackendServer {
+function desiredServer(
+  instance: InstanceObservation,
+  hasServer: boolean,
+  isClosed: boolean,
+): DesiredBackendServer {
   const { id: name, host, port, state, session } = instance;
   const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);
   if (isReady) return { name, host, port, state: 'ready' };
-  return { name, host, port, state: state === 'leaving' && hasServer ? 'drain' : 'unchanged' };
+  if (!hasServer || (state !== 'leaving' && state !== 'unready'))
+    return { name, host, port, state: 'unchanged' };
+  return { name, host, port, state: isClosed ? 'drain' : 'ready' };
 }
 
 /**

@@ -12,6 +12,7 @@ import {
 } from '../../scaling/rollout.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
+import { drainLimit } from './drain-limits.ts';
 import { recreateHint } from './recreate-hint.ts';
 import { awaitsVerdict, servingOf, sideBySide } from '../../release/serving.ts';
 import { fromLastGood, planSideBySide } from '../../release/side-by-side.ts';
@@ -127,7 +128,7 @@ function rolloutOf(service: Service, input: PhaseInput): Omit<DesiredRollout, 't
     count: countOf(service, input),
     startsAtOnce: startsAtOnce(input.observed),
     startWithin: service.health.start,
-    leaveWithin: service.stateful?.drain ?? service.stop,
+    leaveWithin: drainLimit(service),
     stopWithin: stopWithin(service),
   };
 }

@@ -330,3 +330,21 @@ test('the table after the death of both owners loses sessions, and one after a f
   };
   assert.deepEqual([losesAfter([1]), losesAfter([1, 2])], [false, true]);
 });
+
+test('an instance that stays unready beside a ready one hands its sessions off, and gets its share back afterwards', () => {
+  const place = settled();
+  const ownersAfter = (ms: number): string[] => {
+    place.now += ms;
+    place.settle();
+    const table = place.table ?? assert.fail();
+    return table.owners.filter((_, index) => slotCounts(table)[index] !== 0);
+  };
+  place.set(1, 'unready');
+  assert.deepEqual(ownersAfter(0), ['login-1', 'login-2']);
+  place.set(2, 'unready');
+  assert.deepEqual(ownersAfter(60_000), ['login-1', 'login-2']);
+  place.set(2, 'ready');
+  assert.deepEqual(ownersAfter(0), ['login-2']);
+  place.set(1, 'ready');
+  assert.deepEqual(ownersAfter(0).toSorted(), ['login-1', 'login-2']);
+});

@@ -130,6 +130,7 @@ interface ServiceView {
   readonly isTelling: boolean;
   readonly both: SideBySide | undefined;
   readonly split: SlotSplit | undefined;
+  readonly now: number;
 }
 
 function viewOf({ name }: Service, { desired, observed, tables }: PhaseInput): ServiceView {
@@ -139,6 +140,7 @@ function viewOf({ name }: Service, { desired, observed, tables }: PhaseInput): S
   const backend = observed.router.backends[name];
   const activity = observed.handOvers?.[name] ?? { isBusy: false, isPublishing: false, postponed: [] };
   return {
+    now: observed.now,
     stored,
     active: isReplicated(stored) ? stored : undefined,
     instances,
@@ -231,7 +233,22 @@ function isThere(instance: InstanceObservation): boolean {
   return instance.state === 'ready' && instance.session?.isSilent === false && !isDrainingInstance(instance);
 }
 
-function namedState(instance: InstanceObservation, { both }: ServiceView): Participant['state'] {
+function namedState(instance: InstanceObservation, view: ServiceView): Participant['state'] {
   if (instance.session?.isSilent === true) return 'silent';
-  return isDrainingInstance(instance) || !mayOwnSlots(both, instance) ? 'leaving' : 'member';
+  const mustLeave =
+    isDrainingInstance(instance) || !mayOwnSlots(view.both, instance) || isSick(instance, view);
+  return mustLeave ? 'leaving' : 'member';
+}
+
+/**
+ * A cause that all instances share, such as the database, reaches their probes a few seconds apart. Sessions move only when the
+ * difference has lasted this many ms.
+ */
+const SICK_AFTER_MS = 3_000;
+
+/** An instance that fails its readiness check hands its sessions to one that passes. */
+function isSick({ state, since }: InstanceObservation, { instances, both, now }: ServiceView): boolean {
+  const isHealthy = (other: InstanceObservation): boolean =>
+    isThere(other) && mayOwnSlots(both, other) && now - other.since >= SICK_AFTER_MS;
+  return state === 'unready' && now - since >= SICK_AFTER_MS && instances.some(isHealthy);
 }

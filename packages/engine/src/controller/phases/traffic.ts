@@ -1,4 +1,5 @@
 /** Decides whether a draining instance on a machine still has users. Pure. */
+import { ASSETS_LINGER_MS } from '@holdfast/router/options';
 import type { OwnerTable } from '@holdfast/router/tables';
 import type { Service } from '@holdfast/spec';
 import { servingOf, sideBySide, sideOf } from '../../release/serving.ts';
@@ -11,9 +12,23 @@ export function traffic(id: string, service: Service, input: PhaseInput): Traffi
   if (service.isTcp) return { drained: input.observed.serviceProxy?.state !== 'outdated', users: 0 };
   const owns = service.stateful?.handoff === true && input.tables[service.name]?.owners.includes(id);
   // While it is an owner, some of its sessions are not yet on enough other instances.
-  return owns === true
-    ? { drained: false, users: sessionsOf(id, input.observed) }
-    : routedTraffic(id, service, input);
+  if (owns === true) return { drained: false, users: sessionsOf(id, input.observed) };
+  const routed = routedTraffic(id, service, input);
+  return hasLastAssets(id, service, input) ? { ...routed, drained: false } : routed;
+}
+
+/** A browser asks for a page's assets a moment after it has got the page, so a version that had users stays that long. */
+function hasLastAssets(id: string, { name, stop }: Service, { observed }: PhaseInput): boolean {
+  const { router, instances, now } = observed;
+  const own = instances.find((instance) => instance.id === id);
+  if (own === undefined || router.versions?.[name]?.includes(id) !== true) return false;
+  const hadUsers = router.backends[name]?.servers.some(({ served = 0 }) => served > 0) === true;
+  const leftAt = Math.max(
+    ...instances
+      .filter((one) => one.template === own.template && one.service === name)
+      .map(({ since }) => since),
+  );
+  return hadUsers && now - leftAt < Math.min(ASSETS_LINGER_MS, stop);
 }
 
 function routedTraffic(id: string, service: Service, input: PhaseInput): Traffic {
@@ -23,7 +38,10 @@ function routedTraffic(id: string, service: Service, input: PhaseInput): Traffic
   // A router that is running but not responding may still send users there.
   if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
   const requests = runningRequests({ id, service: service.name }, observed);
-  if (service.stateful === undefined) return { drained: server.draining && requests === 0, users: requests };
+  if (service.stateful === undefined || service.stateful.affinity === 'preferred') {
+    const awaited = observed.router.inProgress?.[id] ?? requests;
+    return { drained: server.draining && awaited === 0, users: requests };
+  }
   const users = Math.max(server.pins ?? 0, requests);
   const isEmpty = (server.pins !== undefined && users === 0) || isRejected(id, service, input);
   return { drained: isEmpty && isClosed(id, backend?.epoch, tables[service.name]), users };

@@ -18,7 +18,8 @@ import {
 } from '../../platform/objects/drain-settings.ts';
 import { describePoll, isDrained, unanswered, type DrainPoll } from './drain-verdict.ts';
 
-export const DRAIN_PORT = 9000;
+/** This duplicates `PORTS.drain`, because importing that would load more modules. */
+export const DRAIN_PORT = 23_390;
 /** The polling interval, in ms. */
 const PAUSE = 500;
 const RELEASE_PAUSE = 200;
@@ -60,8 +61,11 @@ async function respondWhenDrained(
       response.writeHead(403).end('the pod is not terminating\n');
       return;
     }
-    if (await drainedInTime(drain, over))
-      drain.log('drained: no router has users here, and none sends new ones');
+    const [isInTime] = await Promise.all([
+      drainedInTime(drain, over),
+      sleepOrThrow(drain.settings.linger, over),
+    ]);
+    if (isInTime) drain.log('drained: no router has users here, and none sends new ones');
     else if (drain.settings.sessions !== undefined)
       drain.log('the drain time is over: sessions are left here', 'warn');
     else await releaseUsers(drain, over);

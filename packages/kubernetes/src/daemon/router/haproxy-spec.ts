@@ -8,7 +8,7 @@ import { xxh32 } from '@holdfast/sessions/protocol';
 import { tlsSecrets } from '@holdfast/spec';
 import { PORTS } from '../../platform/objects/names.ts';
 import { routerNames } from '../../platform/objects/routing-structure.ts';
-import { freedIds, serverId, desiredServers } from './router-steps.ts';
+import { freedIds, serverId, desiredServers, desiredVersions } from './router-steps.ts';
 import { runtimeSocket, selfOf, type RouterSettings } from '../../platform/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
 
@@ -20,6 +20,7 @@ export function routerStructure(
 ): RouterStructure {
   return {
     spec: { ...routerSpec(settings, view, present), ends },
+    versions: desiredVersions(view, present),
     tableOf: (service) => view.tables.get(service),
     freedOf: (backend) => freedIds(view, backend, present[backend.service]?.servers ?? []),
     certificates: (view.certificates ?? []).map((certificate) => certificate?.pem),

@@ -12,6 +12,7 @@ import type {
   ObservedRouter,
   SharedStickTables,
 } from '@holdfast/router/runtime';
+import { keepsUsers } from '@holdfast/router/config';
 import { structureOf } from './router-steps.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
 import type { RouterQueries } from './state-api.ts';
@@ -103,10 +104,12 @@ async function instanceState(
   // A service that is no longer routed gets no users.
   if (backend === undefined)
     return { closed: true, users: 0, ...(view()?.structure.replica && { isReplicaSite: true }) };
+  const server = backend.servers.find((candidate) => candidate.name === name);
+  if (view()?.structure.backends.some((one) => one.service === service && !keepsUsers(one)) === true)
+    return { closed: server?.admin !== 'ready', users: await haproxy.requestsInProgress(service, name) };
   const table = view()?.tables.get(service);
   const isActive = backend.epoch === (table?.epoch ?? 0);
   const closed = isActive && table?.owners.includes(name) !== true;
-  const server = backend.servers.find((candidate) => candidate.name === name);
   if (server === undefined) return { closed, users: 0 };
   const requests = server.currentSessions + (await haproxy.earlierRequests())(server.address, server.port);
   return { closed, users: Math.max(requests, await haproxy.pinCount(service, server.id)) };

@@ -8,8 +8,22 @@
  * - An instance that is not ready keeps its server in HAProxy, but is not added as a new one.
  * - An instance's stick-table entries are ignored before its server is removed.
  */
-import { hasStickySessions, isBalanced, isSticky, type ServerSpec } from '@holdfast/router/config';
-import { planServers, type RouterChange } from '@holdfast/router/plan';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  hasStickySessions,
+  isBalanced,
+  isSticky,
+  keepsUsers,
+  type ServerSpec,
+} from '@holdfast/router/config';
+import {
+  planServers,
+  serverStateOf,
+  versionsOf,
+  type RoutedInstance,
+  type RouterChange,
+  type ServiceVersions,
+} from '@holdfast/router/plan';
 import type { ConfiguredPeer, ObservedRouter, ObservedServer } from '@holdfast/router/runtime';
 import type { PublishedBackend } from '../../platform/routers/published-structure.ts';
 import { slotCounts, type OwnerTable } from '@holdfast/router/tables';
@@ -70,7 +84,29 @@ export function planRouter(view: TrackedView, running: RunningRouter): RouterSte
   // With an outdated structure, HAProxy may lack backends, so only its existing stick tables are updated.
   const stepsOf = isOther ? userSteps : backendSteps;
   const steps = view.structure.backends.flatMap((backend) => stepsOf(view, running, backend));
-  return [...reload, ...announcements(view, running), ...steps];
+  return [...reload, ...announcements(view, running), ...versionSteps(view, running), ...steps];
+}
+
+/** This comes before a new version's first server, whose pages may need it at once. */
+function versionSteps(view: TrackedView, running: RunningRouter): RouterStep[] {
+  const versions = desiredVersions(view, running.backends);
+  return isDeepStrictEqual(versions, running.versions ?? {}) ? [] : [{ kind: 'versions', versions }];
+}
+
+export function desiredVersions(view: RouterView, present: ObservedRouter['backends']): ServiceVersions {
+  const { backends, earlierVersions = [] } = view.structure;
+  const revisionOf = ({ uid }: Endpoint): string =>
+    String(earlierVersions.findIndex((uids) => uids.includes(uid)));
+  return versionsOf(backends, (service) =>
+    (view.endpoints.get(service) ?? [])
+      .filter(({ name, ready }) => ready || present[service]?.servers.some((server) => server.name === name))
+      .map((endpoint) => ({ ...routedInstance(endpoint), revision: revisionOf(endpoint) })),
+  );
+}
+
+function routedInstance({ name, ready, terminating }: Endpoint): RoutedInstance {
+  if (terminating) return { name, state: 'leaving' };
+  return { name, state: ready ? 'ready' : 'unready' };
 }
 
 function backendSteps(view: TrackedView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
@@ -105,9 +141,10 @@ export function structureOf(generation: string | undefined): string | undefined 
 /** Returns the endpoints of a service that belong in the router, given its `present` servers. */
 export function desiredServers(
   view: RouterView,
-  { service, stateful }: PublishedBackend,
+  backend: PublishedBackend,
   present: readonly ObservedServer[],
 ): DesiredServers {
+  const { service } = backend;
   const places = new Map(present.map(({ name, id }) => [name, id]));
   const holds = (endpoint: Endpoint): boolean => places.get(endpoint.name) === serverId(endpoint.uid);
   const taken = new Set<number>();
@@ -117,26 +154,25 @@ export function desiredServers(
   const endpoints = (view.endpoints.get(service) ?? []).toSorted(
     (a, b) => Number(holds(b)) - Number(holds(a)),
   );
+  const routed = endpoints.map(routedInstance);
   for (const endpoint of endpoints) {
-    if (!holds(endpoint) && !mayBeAdded(endpoint, stateful !== undefined)) continue;
+    if (!holds(endpoint) && !mayBeAdded(endpoint, keepsUsers(backend))) continue;
+    const { name, host, port } = endpoint;
     const id = serverId(endpoint.uid);
     if (taken.has(id)) refused.push(endpoint);
-    else servers.push(serverSpec(endpoint, id));
+    else
+      servers.push({ name, id, host, port, state: serverStateOf(routedInstance(endpoint), routed, backend) });
     taken.add(id);
   }
   return { servers: servers.toSorted((a, b) => (a.name < b.name ? -1 : 1)), refused };
-}
-
-function serverSpec({ name, host, port, terminating }: Endpoint, id: number): ServerSpec {
-  return { name, id, host, port, state: terminating ? 'drain' : 'ready' };
 }
 
 /**
  * A terminating instance is only added for the sake of its sessions. HAProxy's checks find out whether it still
  * responds.
  */
-function mayBeAdded({ ready, terminating }: Endpoint, isStateful: boolean): boolean {
-  return terminating ? isStateful : ready;
+function mayBeAdded({ ready, terminating }: Endpoint, hasSessions: boolean): boolean {
+  return terminating ? hasSessions : ready;
 }
 
 /** Peers that are gone stay in the configuration until the next reload, because they do no harm. */
@@ -168,7 +204,7 @@ function serverSteps(
   const { changes, removals } = planServers({
     latest: desiredServers(view, backend, present).servers.filter(stays),
     present: present.filter(stays).map((at) => ({ ...at, host: at.address, draining: at.admin !== 'ready' })),
-    isStateful: backend.stateful !== undefined,
+    keepsUsers: keepsUsers(backend),
     isSame: (server, place) => server.id === place.id,
   });
   return {
@@ -231,8 +267,8 @@ function hasItsOwners(table: OwnerTable, running: RunningRouter): boolean {
 
 /** Returns whether some users would be sent to an owner that is missing or down. */
 export function lacksOwners({ structure, tables }: RouterView, running: RunningRouter): boolean {
-  return structure.backends.some(({ service, stateful }) => {
-    const table = stateful === undefined ? undefined : tables.get(service);
+  return structure.backends.filter(keepsUsers).some(({ service }) => {
+    const table = tables.get(service);
     return table !== undefined && !hasItsOwners(table, running);
   });
 }

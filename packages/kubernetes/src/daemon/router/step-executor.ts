@@ -42,6 +42,7 @@ export class RouterStepExecutor {
       case 'drain':
       case 'undrain':
       case 'publish':
+      case 'versions':
         return changes.apply(step, signal);
       case 'cut':
         return haproxy.cutRequests(step.service, step.name, signal);

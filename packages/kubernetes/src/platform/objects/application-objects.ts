@@ -7,6 +7,7 @@ import type { DatabaseLease } from '@holdfast/mariadb-ha/cluster';
 import type { App, Service } from '@holdfast/spec';
 import { jobObjects } from '../jobs/cron-jobs.ts';
 import type { Secret } from '../observe/kinds.ts';
+import type { EarlierVersions } from '../routers/earlier-versions.ts';
 import { onOneNode } from '../volumes/one-node.ts';
 import { volumeObjects } from '../volumes/volume-claims.ts';
 import type { MigrationFiles } from './injected-containers.ts';
@@ -69,6 +70,8 @@ export interface RenderContext extends PolicyContext {
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   /** The live pods and workloads of the services whose versions must not overlap. */
   readonly occupants?: Readonly<Record<string, readonly Occupant[]>>;
+  /** See `earlierVersions`. */
+  readonly earlierVersions?: EarlierVersions | undefined;
   readonly random: (bytes: number) => string;
   /** Generates the certificate with which database servers authenticate each other. */
   readonly certificate: () => string;
@@ -128,7 +131,10 @@ export function routerLayer(app: App, context: RenderContext): DesiredObject[] {
   return routerObjects({
     app,
     ...context,
-    structure: routingStructure(app, context.namespace, context.serving),
+    structure: {
+      ...routingStructure(app, context.namespace, context.serving),
+      ...defined({ earlierVersions: context.earlierVersions }),
+    },
   });
 }
 

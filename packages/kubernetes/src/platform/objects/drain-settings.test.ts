@@ -21,6 +21,7 @@ test('the settings are read from the environment', () => {
     instance: 'login-a',
     routers: 'shop-routers',
     tokenFile: '/token',
+    linger: 3_000,
     host: undefined,
     termination: { file: '/begun', within: 10_000 },
   });

@@ -1,5 +1,6 @@
 /** The settings of the drain sidecar, which it reads from its environment. */
 import { durationIn, textIn, type Environment } from '@holdfast/base';
+import { ASSETS_LINGER_MS } from '@holdfast/router/options';
 
 /**
  * How long the sidecar keeps asking unresponsive routers to release the remaining users, in ms. A pod's grace period
@@ -22,6 +23,8 @@ export interface DrainSettings {
   readonly tokenFile: string;
   /** How long users may stay after the drain starts, in ms. */
   readonly drain: number;
+  /** The least time for which the instance stays, in ms. Pages that it has just served may still ask for their assets. */
+  readonly linger: number;
   /** The file that appears when the pod starts terminating. */
   readonly termination: { readonly file: string; readonly within: number };
   /** With handoff, the port and token for querying the instance's remaining sessions. */
@@ -40,12 +43,14 @@ export function maxDrainTime({ drain, sessions }: Pick<DrainSettings, 'drain' | 
 
 /** @throws UserError that names the missing variable */
 export function drainSettings(env: Environment): DrainSettings {
+  const drain = durationIn(env, 'HOLDFAST_DRAIN');
   return {
     service: textIn(env, 'HOLDFAST_SERVICE'),
     instance: textIn(env, 'INSTANCE'),
     routers: textIn(env, 'HOLDFAST_ROUTERS'),
     tokenFile: textIn(env, 'HOLDFAST_TOKEN_FILE'),
-    drain: durationIn(env, 'HOLDFAST_DRAIN'),
+    drain,
+    linger: Math.min(ASSETS_LINGER_MS, drain),
     host: env['HOLDFAST_HOST'],
     ...sessionSettings(env),
     termination: { file: textIn(env, 'HOLDFAST_TERMINATION_FILE'), within: TERMINATION_WITHIN },

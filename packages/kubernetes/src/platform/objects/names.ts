@@ -1,6 +1,6 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
 import { migratorUser } from '@holdfast/mariadb/accounts';
-import { DEFAULT_PORT, isMultiPrimary, SQL_PROXY_PORTS, type App } from '@holdfast/spec';
+import { DEFAULT_PORT, isMultiPrimary, SQL_PROXY_PORTS, STATEFUL_PORTS, type App } from '@holdfast/spec';
 
 /** The label on every object of an application. */
 export const APP_LABEL = 'holdfast.dev/app';
@@ -82,9 +82,7 @@ export const PORTS = {
   tls: 8443,
   /** Where the routers take requests from an Ingress or Gateway, if clients can reach `service` too. */
   ingress: 8090,
-  drain: 9000,
   pins: 1024,
-  sessions: 7071,
   ledger: 8082,
   /**
    * With several servers, each pod's proxy listens on `database`, `databaseReads` and `databasePrimary`, and the server
@@ -98,6 +96,7 @@ export const PORTS = {
   group: 4567,
   transfer: 4568,
   ...SQL_PROXY_PORTS,
+  ...STATEFUL_PORTS,
 } as const;
 
 /** The name of `PORTS.proxyMetrics`, by which the chart's PodMonitor and the client find a pod's SQL proxy. */

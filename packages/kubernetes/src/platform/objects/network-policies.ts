@@ -149,7 +149,7 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
       allInstances(name),
       allow([...components('router'), ...workloads, ...controller, ...monitoring], ['http']),
       allow([...workloads, ...controller], ['tcp']),
-      allow(controller, [PORTS.drain]),
+      allow(controller, ['drain']),
       allow([...controller, ...monitoring], isManaged ? [PORTS.proxyMetrics] : []),
     ),
     ...(isManaged ? [{ ...ofDatabase, part: 'database' }] : []),
@@ -171,6 +171,8 @@ function ofService(app: App, service: Service, { controller, monitoring, workloa
   const ingress = [
     ...(published.length === 0 ? [] : [{ ports: tcp(published) }]),
     ...allow([...workloads, ...monitoring], internal),
+    // It repeats a failing probe, to report the response.
+    ...allow(controller, service.health.portName === undefined ? [] : [service.health.portName]),
     ...allow(
       [{ podSelector: pods }, ...controller],
       service.stateful?.handoff === true ? [PORTS.sessions] : [],

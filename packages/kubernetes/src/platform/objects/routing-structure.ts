@@ -47,8 +47,9 @@ function ownStructure(app: App, namespace: string, serving?: Serving): Published
     stateful?.key,
     stateful?.idle,
     ...(stateful?.handoff === true ? ['handoff'] : []),
+    ...(stateful?.affinity === undefined ? [] : [stateful.affinity]),
     ...(health.timeout === undefined ? [] : [health.timeout]),
-    ...(health.check === undefined ? [] : ['tcp']),
+    ...((health.check ?? health.portName) === undefined ? [] : ['tcp']),
   ]);
   const about = [
     content.routes,

@@ -37,7 +37,7 @@ export function gracePeriodSeconds(service: Service): number {
 export function probes(
   service: Service,
 ): Pick<Container, 'startupProbe' | 'readinessProbe' | 'livenessProbe'> {
-  const { live, start, timeout, headers, check } = service.health;
+  const { live, start, timeout, headers, check, portName = 'http' } = service.health;
   const ready = readinessCheck(service);
   if (ready === undefined) return {};
   const [atFirst, later] =
@@ -58,7 +58,7 @@ export function probes(
       ? {}
       : {
           livenessProbe: {
-            ...probe(httpProbe(live, 'http', headers), 5, 3),
+            ...probe(httpProbe(live, portName, headers), 5, 3),
             timeoutSeconds: later,
             ...atOnce,
           },
@@ -66,10 +66,14 @@ export function probes(
   };
 }
 
-function readinessCheck({ health: { check, ready, headers }, isWorker, isTcp }: Service): Probe | undefined {
+function readinessCheck({
+  health: { check, ready, headers, portName },
+  isWorker,
+  isTcp,
+}: Service): Probe | undefined {
   if (check?.kind === 'command') return { exec: { command: ['/bin/sh', '-c', escaped(check.command)] } };
-  if (check?.kind === 'tcp') return { tcpSocket: { port: isTcp ? 'tcp' : 'http' } };
-  return isWorker ? undefined : httpProbe(ready, 'http', headers);
+  if (check?.kind === 'tcp') return { tcpSocket: { port: portName ?? (isTcp ? 'tcp' : 'http') } };
+  return isWorker ? undefined : httpProbe(ready, portName ?? 'http', headers);
 }
 
 /**

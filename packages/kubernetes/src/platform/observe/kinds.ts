@@ -50,6 +50,7 @@ export interface ContainerSpec {
     readonly timeoutSeconds?: number;
     readonly httpGet?: {
       readonly path: string;
+      readonly port?: string | number;
       readonly httpHeaders?: readonly { readonly name: string; readonly value: string }[];
     };
   };

@@ -18,7 +18,8 @@ export function failingProbe(pod: Pod): ReadinessProbe | undefined {
   const { timeoutSeconds = 1 } = container?.readinessProbe ?? {};
   if (request === undefined || !isUnready(pod, container?.name)) return undefined;
   const host = pod.status?.podIP ?? '';
-  return { host, port: mainPortOf(pod), ...request, timeout: timeoutSeconds * 1000 };
+  const named = container?.ports?.find(({ name }) => name === container.readinessProbe?.httpGet?.port);
+  return { host, port: named?.containerPort ?? mainPortOf(pod), ...request, timeout: timeoutSeconds * 1000 };
 }
 
 type ReadinessRequest = Pick<ReadinessProbe, 'path' | 'headers'>;
@@ -46,10 +47,11 @@ export function readinessProblem(
   probed: ReadonlyMap<string, string> | undefined,
 ): string | undefined {
   const probe = failingProbe(pod);
-  if (probe === undefined)
-    return isUnready(pod, ownContainer(pod)?.name) && ownContainer(pod)?.readinessProbe !== undefined
-      ? 'its health check fails'
-      : undefined;
+  if (probe === undefined) {
+    const { name, readinessProbe } = ownContainer(pod) ?? {};
+    if (readinessProbe === undefined || !isUnready(pod, name)) return undefined;
+    return 'exec' in readinessProbe ? 'health.command fails' : 'its port accepts no connections (health.tcp)';
+  }
   return (
     probed?.get(pod.metadata.name) ?? `${probe.path} does not answer 2xx within ${probe.timeout / 1000} s`
   );

@@ -48,6 +48,8 @@ const publishedStructure = z.object({
     .object({ page: z.string(), retryAfter: z.int(), allow: z.array(name).readonly(), token: name })
     .optional(),
   unavailablePage: z.string().optional(),
+  /** See `earlierVersions`. It changes without the generation, and so without a reload. */
+  earlierVersions: z.array(z.array(name).readonly()).readonly().optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),
   redirects: z
@@ -70,7 +72,14 @@ const publishedStructure = z.object({
       /** The health check timeout in ms, if it differs from the default. */
       checkMs: z.int().min(1).optional(),
       /** The user key, the idle timeout of a session in ms, and whether sessions are sticky (true by default). */
-      stateful: z.object({ key: userKey, idleMs: z.int().min(1), pins: z.boolean().optional() }).optional(),
+      stateful: z
+        .object({
+          key: userKey,
+          idleMs: z.int().min(1),
+          pins: z.boolean().optional(),
+          isPreferred: z.boolean().optional(),
+        })
+        .optional(),
       /** See `VersionSplit`. */
       split: z
         .object({

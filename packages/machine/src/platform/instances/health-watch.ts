@@ -36,17 +36,25 @@ const COMMAND_INTERVAL = 500;
 export interface ProbedInstance {
   readonly host: string;
   readonly port: number;
+  readonly namedPorts?: Readonly<Record<string, number>> | undefined;
   /** Returns the setting in which `health.command` runs. */
   readonly setting?: () => ProcessSetting;
-  /** Receives the output of a failing `health.command`, unless it only repeats itself. */
-  readonly log?: (text: string) => void;
+  /** Receives the output or the body of a failing readiness check when it changes, and an empty text once that is outdated. */
+  readonly onOutput?: (text: string) => void;
+}
+
+/** An instance from before the file named another port does not have it. */
+export function probedAddress(
+  { host, port, namedPorts }: ProbedInstance,
+  { portName }: Service['health'],
+): { host: string; port: number } {
+  return { host, port: (portName === undefined ? undefined : namedPorts?.[portName]) ?? port };
 }
 
 export class HealthWatch {
-  readonly #address: { host: string; port: number };
+  readonly #instance: ProbedInstance;
   readonly #setting: ProbedInstance['setting'];
-  readonly #log: ProbedInstance['log'];
-  #lastOutput = '';
+  #lastOutput: string | undefined;
   #health: Service['health'];
   readonly #onChange: () => void;
   readonly #intervals: ProbeIntervals;
@@ -59,17 +67,17 @@ export class HealthWatch {
   #lastLivenessProbe = 0;
 
   constructor(
-    { host, port, setting, log }: ProbedInstance,
+    instance: ProbedInstance,
     health: Service['health'],
     onChange: () => void,
     pace: ProbeIntervals = PROBE_INTERVALS,
   ) {
-    this.#address = { host, port };
-    this.#setting = setting;
-    this.#log = log;
+    this.#instance = instance;
+    this.#setting = instance.setting;
     this.#health = health;
     this.#onChange = onChange;
     this.#intervals = pace;
+    this.#onOutput('');
     void this.#run();
   }
 
@@ -85,6 +93,10 @@ export class HealthWatch {
 
   stop(): void {
     this.#end.abort();
+  }
+
+  get #address(): { host: string; port: number } {
+    return probedAddress(this.#instance, this.#health);
   }
 
   async #run(): Promise<void> {
@@ -113,13 +125,15 @@ export class HealthWatch {
 
   async #probeReadiness(): Promise<string | undefined> {
     const { check, ready, timeout } = this.#health;
-    if (check === undefined) return probe(this.#address, ready, this.#health);
+    if (check === undefined) return probe(this.#address, ready, this.#health, this.#onOutput);
     if (check.kind === 'tcp' || this.#setting === undefined) return connectProbe(this.#address, timeout);
-    return commandProbe(check.command, this.#setting(), timeout, (output) => {
-      if (output !== this.#lastOutput) this.#log?.(`${output.replaceAll(/^/gm, 'health.command: ')}\n`);
-      this.#lastOutput = output;
-    });
+    return commandProbe(check.command, this.#setting(), timeout, this.#onOutput);
   }
+
+  readonly #onOutput = (output: string): void => {
+    if (output !== this.#lastOutput) this.#instance.onOutput?.(output);
+    this.#lastOutput = output;
+  };
 
   /**
    * An instance that passes its readiness probe is almost certainly alive, so its liveness is probed rarely. Otherwise
@@ -139,7 +153,7 @@ export class HealthWatch {
   #conclude(problem: string | undefined): void {
     const before = this.#report;
     const isReady = this.#readyMisses === 0;
-    if (isReady) this.#lastOutput = '';
+    if (isReady) this.#onOutput('');
     const keeps = before.ready === true && this.#readyMisses < UNREADY_AFTER;
     const ready = isReady || keeps;
     this.#wasReady ||= ready;

@@ -1,12 +1,12 @@
 /** Runs the instances of all services as processes on this machine. */
-import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined, OperationError } from '@holdfast/base';
 import { findMarked, listenedOn } from '@holdfast/base/processes';
 import { shellCommand } from '@holdfast/base/text';
 import type { InstanceObservation } from '@holdfast/engine/platform';
-import type { Service } from '@holdfast/spec';
-import { HealthWatch, type HealthReport } from './health-watch.ts';
+import { portVariable, type Service } from '@holdfast/spec';
+import { keepHealthOutput } from './health-output.ts';
+import { HealthWatch, probedAddress, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
 import { choosePort } from '../ports/ports.ts';
 import { releasePorts, reservePort } from '../ports/reservations.ts';
@@ -160,8 +160,10 @@ export class MachineInstances {
     const record = this.record(id);
     const heard = listenedOn(findMarked(record.mark).map(({ pid }) => pid));
     const { problem } = this.#watches.get(id)?.watch.report ?? {};
-    const isCommand = this.#services.get(record.service ?? '')?.service.health.check?.kind === 'command';
-    return isCommand && problem !== undefined ? problem : whyNotReady(record, problem, heard);
+    const health = this.#services.get(record.service ?? '')?.service.health;
+    if (health?.check?.kind === 'command' && problem !== undefined) return problem;
+    if (health?.portName === undefined) return whyNotReady(record, problem, heard);
+    return whyNotReady(probedAddress(record, health), problem, heard, portVariable(health.portName));
   }
 
   async #choosePorts(id: string, { isWorker, stateful, ports }: Service): Promise<InstancePorts> {
@@ -198,13 +200,10 @@ export class MachineInstances {
     known?.watch.stop();
     const setting = (): ProcessSetting =>
       instanceSetting(this.#services.get(name) ?? active, record, this.#place);
-    // A full disk must not stop the probes.
-    const log = (text: string): void =>
-      void appendFile(logFile(this.#place.state.logs, record.id), text, { mode: 0o600 }).catch(
-        () => undefined,
-      );
+    const onOutput = (text: string): void =>
+      void keepHealthOutput(this.#place.state.logs, record.id, text, health.check?.kind === 'command');
     const watch = isProbed
-      ? new HealthWatch({ ...record, setting, log }, health, changed)
+      ? new HealthWatch({ ...record, setting, onOutput }, health, changed)
       : new WorkerWatch(record, changed);
     this.#watches.set(record.id, { mark: record.mark, watch });
     return watch.report;

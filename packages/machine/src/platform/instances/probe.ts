@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { Readable } from 'node:stream';
 import { errorCode, messageOf } from '@holdfast/base';
 import { sendRequest } from '@holdfast/base/network';
 import { excerpt } from '@holdfast/base/text';
@@ -10,17 +11,24 @@ import type { Service } from '@holdfast/spec';
 /** The default probe timeout, in ms. */
 const PROBE_TIMEOUT = 2_000;
 
-/** Returns undefined for a 2xx response, and otherwise a description of the failure. */
+/**
+ * Returns undefined for a 2xx response, and otherwise a description of the failure.
+ * @param onFailure receives the body, as it does the output of a command
+ */
 export async function probe(
   address: { host: string; port: number },
   path: string,
   { timeout = PROBE_TIMEOUT, headers = {} }: Pick<Service['health'], 'timeout' | 'headers'> = {},
+  onFailure?: (output: string) => void,
 ): Promise<string | undefined> {
   const timeoutMessage = `no answer within ${timeout / 1000} s (health.timeout)`;
   return sendRequest({ ...address, path, headers, agent: false, timeout, timeoutMessage }).then(
     (response) => {
       const status = response.resume().statusCode ?? 0;
-      return status >= 200 && status < 300 ? undefined : `${path} answers ${status}`;
+      if (status >= 200 && status < 300) return undefined;
+      const body = collected([response]);
+      response.once('end', () => onFailure?.(body()));
+      return `${path} answers ${status}`;
     },
     (error: Error) => `${path}: ${error.message}`,
   );
@@ -82,16 +90,22 @@ export async function commandProbe(
 
 function collectOutput(child: ChildProcess, onFailure: ((output: string) => void) | undefined): void {
   const streams = [child.stdout, child.stderr];
-  let output = '';
-  for (const stream of streams)
-    stream
-      ?.setEncoding('utf8')
-      .on('data', (text: string) => (output += text.slice(0, Math.max(0, OUTPUT_LENGTH - output.length))));
+  const output = collected(streams);
   // A process that the command leaves behind would keep the pipes open.
   child.once('exit', () =>
     setTimeout(() => streams.map((stream) => stream?.destroy()), PROBE_TIMEOUT).unref(),
   );
   child.once('close', (code) => {
-    if (code !== 0 && output.trim() !== '') onFailure?.(excerpt(output));
+    if (code !== 0) onFailure?.(output());
   });
+}
+
+/** Returns a function that gives an excerpt of the streams' text so far. */
+function collected(streams: readonly (Readable | null)[]): () => string {
+  let output = '';
+  for (const stream of streams)
+    stream
+      ?.setEncoding('utf8')
+      .on('data', (text: string) => (output += text.slice(0, Math.max(0, OUTPUT_LENGTH - output.length))));
+  return () => (output.trim() === '' ? '' : excerpt(output));
 }

@@ -6,6 +6,7 @@ import { masterSocketArguments } from '@holdfast/base/liveness';
 import { requireProgram } from '@holdfast/base/processes';
 import {
   ResolvedAppOutdated,
+  routedVersions,
   type BackendObservation,
   type InstanceObservation,
   type OpenToUsers,
@@ -15,7 +16,7 @@ import {
 } from '@holdfast/engine/platform';
 import { sendOnce } from '@holdfast/engine/status';
 import { haproxyArguments, isBalanced, type RouterSpec } from '@holdfast/router/config';
-import { RouterChanges, type RouterStructure } from '@holdfast/router/plan';
+import { RouterChanges, type RouterStructure, type ServiceVersions } from '@holdfast/router/plan';
 import {
   HaproxyRouter,
   MaintenanceDrain,
@@ -24,6 +25,7 @@ import {
   type ObservedRouter,
 } from '@holdfast/router/runtime';
 import type { OwnerTable } from '@holdfast/router/tables';
+import { listeningServices, type App } from '@holdfast/spec';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
@@ -94,7 +96,7 @@ export class MachineRouter {
     if (this.#deps.table.isRunning(ROUTER)) {
       const active = this.#changes.certificates;
       const certificate = await this.#certificates.observe(prepared.app, { active, now });
-      const asked = await this.#query(instances, now);
+      const asked = await this.#query(prepared, instances, now);
       const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
       return {
         ...about,
@@ -198,6 +200,10 @@ export class MachineRouter {
     await this.#changes.apply({ kind, service, name: id });
   }
 
+  async setVersions(versions: ServiceVersions): Promise<void> {
+    await this.#changes.apply({ kind: 'versions', versions });
+  }
+
   /** @param reason a short description of the change */
   async publish(table: OwnerTable, reason: string): Promise<void> {
     await this.#deps.tables.publish(table, reason);
@@ -275,6 +281,7 @@ export class MachineRouter {
 
   /** Queries the running HAProxy for its state. */
   async #query(
+    { app }: MachineResolvedApp,
     instances: readonly InstanceObservation[],
     now: number,
   ): Promise<Pick<RouterObservation, 'state'> & Partial<RouterObservation>> {
@@ -289,11 +296,12 @@ export class MachineRouter {
       }
       const backends = await this.#backends(found, instances);
       const earlierRequests = await this.#earlierRequests(found, instances);
+      const inProgress = await this.#inProgress(app, instances, now);
       return {
         state: 'ready',
         backends,
         report: await this.#guard.look(found),
-        ...defined({ structure: found.generation, earlierRequests }),
+        ...defined({ structure: found.generation, versions: found.versions, earlierRequests, inProgress }),
       };
     } catch (error) {
       if (!(error instanceof RouterUnreachable)) throw error;
@@ -323,6 +331,26 @@ export class MachineRouter {
     if (leaving.length === 0) return undefined;
     const count = await this.#haproxy.earlierRequests();
     return Object.fromEntries(leaving.map(({ id, host, port }) => [id, count(host, port)]));
+  }
+
+  /** Every request gets the service's `stop` time, so HAProxy's streams are only examined after that. */
+  async #inProgress(
+    { services }: App,
+    instances: readonly InstanceObservation[],
+    now: number,
+  ): Promise<RouterObservation['inProgress']> {
+    const late = listeningServices({ services })
+      .filter(({ stateful }) => stateful === undefined || stateful.affinity === 'preferred')
+      .flatMap(({ name, stop }) =>
+        instances.filter(
+          ({ service, state, since }) => service === name && state === 'leaving' && now - since >= stop,
+        ),
+      );
+    if (late.length === 0) return undefined;
+    const counts = late.map(
+      async ({ id, service }) => [id, await this.#haproxy.requestsInProgress(service, id)] as const,
+    );
+    return Object.fromEntries(await Promise.all(counts));
   }
 
   async #backends(
@@ -358,7 +386,13 @@ export class MachineRouter {
     const { tables, state } = this.#deps;
     await writePrivatePaths(state, archiveAt(prepared.backup?.settings.to));
     const certificates = await this.#certificates.all(prepared.app);
-    return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificates };
+    const spec = this.#spec(prepared, instances);
+    return {
+      spec,
+      versions: routedVersions(spec.backends, instances),
+      tableOf: (service) => tables.get(service),
+      certificates,
+    };
   }
 
   #spec(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): RouterSpec {

@@ -17,11 +17,11 @@ function instance(state: InstanceState, index: number): InstanceObservation {
   return sampleInstance(`web-${index + 1}`, { state, port: 20_001 + index });
 }
 
-test('only instances that may receive requests are configured, and a draining one gets no new ones', () => {
+test('only instances that may receive requests are configured, and an unready or draining one gets no new ones', () => {
   const { backends } = routerSpec(appAt('127.0.0.1'), states.map(instance), sockets);
   assert.deepEqual(
     backends[0]?.servers.map(({ name, state }) => `${name} ${state}`),
-    ['web-2 ready', 'web-3 ready', 'web-4 drain'],
+    ['web-2 ready', 'web-3 drain', 'web-4 drain'],
   );
 });
 

@@ -5,10 +5,12 @@ import { inUrl } from '@holdfast/base/network';
 import {
   backendsOf,
   maintenanceRouting,
+  routedInstances,
   versionSplits,
   type InstanceObservation,
 } from '@holdfast/engine/platform';
-import type { RouterSpec, ServerSpec } from '@holdfast/router/config';
+import type { BackendSpec, RouterSpec, ServerSpec } from '@holdfast/router/config';
+import { serverStateOf } from '@holdfast/router/plan';
 import { isProxied, proxyHeaders, tlsSecrets, type App } from '@holdfast/spec';
 import type { MachineResolvedApp } from '../resolve-app.ts';
 
@@ -47,7 +49,7 @@ export function routerSpec(
     routes: app.routes,
     backends: backendsOf(app, versionSplits(app, serving)).map((backend) => ({
       ...backend,
-      servers: instances.filter((i) => i.service === backend.service).flatMap(serverSpec),
+      servers: serverSpecs(backend, instances),
     })),
   };
 }
@@ -77,8 +79,13 @@ const LOOPBACK = ['127.0.0.1', '[::1]'];
 
 const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
-function serverSpec(instance: InstanceObservation): ServerSpec[] {
-  const { id: name, ordinal: id, host, port, state } = instance;
-  if (state !== 'ready' && state !== 'unready' && state !== 'leaving') return [];
-  return [{ name, id, host, port, state: state === 'leaving' ? 'drain' : 'ready' }];
+function serverSpecs(
+  backend: Omit<BackendSpec, 'servers'>,
+  instances: readonly InstanceObservation[],
+): ServerSpec[] {
+  const routed = routedInstances(backend.service, instances);
+  return instances.flatMap(({ id: name, ordinal: id, host, port }) => {
+    const own = routed.find((one) => one.name === name);
+    return own === undefined ? [] : [{ name, id, host, port, state: serverStateOf(own, routed, backend) }];
+  });
 }
