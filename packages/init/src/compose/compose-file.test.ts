@@ -893,3 +893,23 @@ test("another database's seed or migration is never recommended for the live one
     assert.equal(at('migrations'), undefined);
   }
 });
+
+test('Keycloak gets preferred affinity and the ports of its cluster, unless its instances share nothing', async () => {
+  const keycloak = {
+    image: 'quay.io/keycloak/keycloak:26.5',
+    ports: ['8080-8081:8080'],
+    deploy: { replicas: 2 },
+  };
+  const { at, said } = await translate(project({ login: { ...keycloak, command: 'start' } }));
+  assert.deepEqual(at('services.login.stateful'), {
+    key: { cookie: 'route', assign: true },
+    affinity: 'preferred',
+  });
+  assert.deepEqual(at('services.login.ports'), {
+    cluster: { port: 7800 },
+    'cluster-watch': { port: 57_800 },
+  });
+  assert.match(said, /of 8080-8081 only the first is published/);
+  const alone = await translate(project({ login: { ...keycloak, command: 'start-dev' } }));
+  assert.equal(alone.at('services.login.stateful'), undefined);
+});

@@ -159,7 +159,8 @@ function portsOf(source: ComposeService, image: ImageFacts, others: readonly num
 function toKeptPort({ target, published = '', host_ip = '' }: ComposePort): KeptPort {
   return {
     port: Number(target),
-    published: /^[1-9]\d*$/.test(published) ? Number(published) : undefined,
+    // Compose gives each replica a port of a range, and here all instances share one.
+    published: /^[1-9]\d*(-\d+)?$/.test(published) ? Number.parseInt(published, 10) : undefined,
     isLocal: /^127\.|::1\]?$/.test(host_ip),
   };
 }

@@ -25,7 +25,7 @@ const PORTS: readonly (readonly [image: RegExp, port: number])[] = [
   ],
   [/^(gitea|forgejo|redmine):/, 3000],
   [/^ghost:/, 2368],
-  [/^adminer:/, 8080],
+  [/^(adminer|keycloak):/, 8080],
   [/^(redis|valkey|keydb):/, 6379],
   [/^memcached:/, 11_211],
   [/^postgres:/, 5432],
@@ -114,6 +114,10 @@ export function hasNoDatabaseClient({ name }: ImageFacts): boolean {
   return /^(redis|valkey|keydb|memcached|postgres|mongo|rabbitmq|nginx|httpd|caddy|varnish|traefik|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch):/.test(
     shortName(name),
   );
+}
+
+export function isKeycloak({ name }: ImageFacts): boolean {
+  return shortName(name).startsWith('keycloak:');
 }
 
 /** These images have no application of their own. */

@@ -9,6 +9,7 @@ import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { databasesOf, pointsAt } from './database-use.ts';
 import { hasNoDatabaseClient, isTool } from './known-images.ts';
 import { isPlainTcp, textsOf } from './kept-services.ts';
+import { sharedSessionKeys } from './shared-sessions.ts';
 import { noteCode } from './translate-code.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { translateHealth } from './translate-health.ts';
@@ -33,9 +34,12 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
   const files = translateFiles(context);
   const needed = neededServices(context);
   const account = translateAccount(context, folder);
+  const instances = translateInstances(context, folder, Object.keys(volumes).length > 0);
+  const ports = translatePorts(context);
   return {
     ...process,
-    ...translatePorts(context),
+    ...ports,
+    ...('strategy' in instances ? {} : sharedSessionKeys(context.service, ports)),
     ...defined({
       hostNames: hostNamesOf(context),
       health,
@@ -47,7 +51,7 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
       ...account,
       resources: translateResources(context),
     }),
-    ...translateInstances(context, folder, Object.keys(volumes).length > 0),
+    ...instances,
   };
 }
 
@@ -136,8 +140,16 @@ function translatePorts({ service, note }: ServiceContext): Keys {
   for (const { target } of [...ports, ...expose].filter((port) => !isPlainTcp(port)))
     note('ports', `${target} is left out, because it is not a single TCP port`);
   for (const { target, published = '' } of ports)
-    if (!/^\d*$/.test(published))
-      note('ports', `${target} is not published as ${published}, which is not a number`);
+    if (/^\d+-\d+$/.test(published))
+      note(
+        'ports',
+        `of ${published} only the first is published, because one address leads to all instances`,
+      );
+    else if (!/^\d*$/.test(published))
+      note(
+        'ports',
+        `nobody outside can reach ${target}, because "${published}" is no port; add a route or \`publish\``,
+      );
   const [main, ...others] = service.ports;
   if (main === undefined) {
     note('', 'became a worker, because no port is known; if it listens, set `port`');
