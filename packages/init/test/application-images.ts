@@ -16,8 +16,21 @@ export function folderOf(name: string): string {
   return join(import.meta.dirname, 'applications', name);
 }
 
-/** @returns the archive of `localhost/applications/NAME:1` */
-export async function applicationImage(name: string): Promise<string> {
+function fetchKeycloak(version: string, folder: string): Promise<unknown> {
+  const copy = [
+    'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy',
+    `-Dartifact=org.keycloak:keycloak-quarkus-dist:${version}:tar.gz`,
+    `-DoutputDirectory=${folder}`,
+    '-Dmdep.stripVersion=true',
+  ];
+  return run('mvn', ['--batch-mode', '--quiet', ...copy], folder);
+}
+
+/**
+ * @param version only Keycloak has several
+ * @returns the archive of `localhost/applications/NAME:VERSION`
+ */
+export async function applicationImage(name: string, version = '1'): Promise<string> {
   const sources = globSync('**/*', { cwd: folderOf(name), withFileTypes: true })
     .filter((entry) => entry.isFile() && !/\.(yaml|sql)$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name));
@@ -29,14 +42,15 @@ export async function applicationImage(name: string): Promise<string> {
         .join(),
     )
     .digest('hex');
-  const archive = join(cacheFolder(process.env), `application-${name}-${digest.slice(0, 16)}.tar`);
+  const archive = join(cacheFolder(process.env), `application-${name}-${version}-${digest.slice(0, 16)}.tar`);
   if (existsSync(archive)) return archive;
   await using work = await mkdtempDisposable(join(cacheFolder(process.env), 'application-'));
   const context = join(work.path, 'context');
   const apt = join(work.path, 'apt');
-  const tag = `localhost/applications/${name}:1`;
+  const tag = `localhost/applications/${name}:${version}`;
   await cp(folderOf(name), context, { recursive: true });
   if (name === 'spring') await run('mvn', ['--batch-mode', '--quiet', 'package'], context);
+  if (name === 'keycloak') await fetchKeycloak(version, context);
   // The build reaches Debian's packages as this machine does.
   await mkdir(apt);
   const { stdout } = await run('apt-config', ['dump', 'Acquire']);
