@@ -61,7 +61,7 @@ export const EXCLUSIVE: readonly string[] = [
   'e2e/machine/dashboard/example.soak.ts',
   'e2e/machine/metrics/scrape.soak.ts',
   // These count failed requests or missed deadlines, which a second cluster on the same two cores would cause.
-  ...'example services database backups cloud lost-node control-nodes'
+  ...'example services database backups cloud lost-node control-nodes keycloak'
     .split(' ')
     .map((name) => `e2e/kubernetes/${name}.soak.ts`),
 ];
