@@ -40,6 +40,7 @@ steps:
   - { name: use the session, path: /login/session, weight: 30 }
   - { name: look at the balance, path: /balance, weight: 40 }
   - { name: look at the transfers, path: /transfers, weight: 20 }
+  - { name: open the page, path: /, weight: 2 } # a drill also loads its script and style
   - name: pay somebody
     weight: 10
     method: POST

@@ -1,5 +1,6 @@
-/** The example's page on a phone, without a connection, and with one member after another. */
+/** The example's page on a phone, without a connection, during maintenance, and with one member after another. */
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { test } from 'node:test';
 import { openPage } from '@holdfast/testing/browser';
 import { exampleApp } from './example-app.ts';
@@ -53,5 +54,55 @@ test("the example's page", async (t) => {
     assert.deepEqual([...fields, ...shown], ['', '', '', '–', '']);
     balance.resolve();
     await page.locator('#balance', { hasText: '100.00' }).waitFor();
+  });
+
+  const pay = async (amount: string): Promise<void> => {
+    await fill(amount);
+    await page.getByRole('button', { name: 'Pay' }).click();
+  };
+
+  await t.test('does not confirm a payment that hangs, and keeps what is typed meanwhile', async () => {
+    await pay('2');
+    await page.getByText('Paid 2.00 to Alice').waitFor();
+    const response = Promise.withResolvers<void>();
+    await page.route('**/transfers', (route) => response.promise.then(() => route.continue()));
+    await pay('3');
+    await page.locator('#notice', { hasText: 'Paying 3.00 to Alice' }).waitFor();
+    await page.getByLabel('Amount').fill('4');
+    response.resolve();
+    await page.getByText('Paid 3.00 to Alice').waitFor();
+    assert.equal(await page.inputValue('#amount'), '4');
+  });
+
+  await t.test('pays soon after maintenance has ended, although its page asks for minutes', async () => {
+    await app.must('maintenance', 'on');
+    await pay('5');
+    await page.getByText('(503). The payment is sent when it is back').waitFor();
+    await app.must('maintenance', 'off');
+    await page.locator('#balance', { hasText: '90.00' }).waitFor();
+  });
+
+  for (const where of ['this tab', 'a copy of this tab'])
+    await t.test(`never sends a payment after its member has logged out in ${where}`, async () => {
+      const [copy] = await Promise.all([page.waitForEvent('popup'), page.evaluate('void open("/")')]);
+      await copy.locator('#member-view').waitFor();
+      await app.must('maintenance', 'on');
+      await pay('7');
+      await page.getByText('The payment is sent when it is back').waitFor();
+      await (where === 'this tab' ? page : copy).getByRole('button', { name: 'Log out' }).click();
+      await page.getByText('Your payment was not confirmed, and is not sent again').waitFor();
+      await app.must('maintenance', 'off');
+      await logIn('Bob');
+      // A refresh comes less often than a retry would.
+      await page.locator('#calls:text-is("3")').waitFor();
+      assert.equal(await page.innerText('#balance'), '90.00');
+      await copy.close();
+    });
+
+  await t.test('loads a script whose name has the hash of its content', async () => {
+    const script = new URL((await page.locator('script').getAttribute('src')) ?? '', page.url());
+    const digest = hash('sha256', await (await fetch(script)).text());
+    assert.equal(script.pathname, `/assets/page-${digest.slice(0, 10)}.js`);
+    assert.equal((await fetch(new URL('page-0123456789.js', script))).status, 404);
   });
 });

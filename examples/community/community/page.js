@@ -3,15 +3,18 @@
  * request carries the token and `x-user`, by which the router finds the login instance with the session.
  */
 const REFRESH_MS = 4_000;
-const RETRIES = 10;
-/** A payment is sent again once a second while there is no connection, this many times. */
-const PAYMENT_RETRIES = 60;
+/** How many times a request is tried. */
+const TRIES = { usual: 10, payment: 30 };
+/** The longest pause between two tries. The maintenance page asks for minutes, but a member who waits wants to go on as soon as it ends. */
+const LONGEST_PAUSE_MS = 2_000;
 const MOST_CENTS = 100_000_000;
 
 const element = (id) => document.getElementById(id);
 const names = new Map();
-/** `visit` changes with each login and logout, so that a late response is not shown to the next member. */
-const state = { session: readSession(), visit: 0, refreshing: undefined };
+/** `visit` is aborted and replaced at each login and logout, which cancels the former member's requests and their retries. */
+const state = { session: readSession(), visit: new AbortController(), refreshing: undefined };
+/** Tells the other tabs who has logged out. A duplicated tab has a copy of the token, and may be retrying a payment. */
+const logOuts = new BroadcastChannel('log-outs');
 
 class Refused extends Error {
   constructor(status, message) {
@@ -20,24 +23,61 @@ class Refused extends Error {
   }
 }
 
-/** Returns the response's JSON. It retries on 503, and throws `Refused` for any other error status. */
-async function request(method, path, { body, user, headers } = {}) {
-  const options = { method, headers: { ...identity(user), ...headers } };
+/** The server could not be reached, or could not take the request. Whether it has done anything is unknown. */
+class Unavailable extends Error {
+  constructor(message, pauseMs = 1_000) {
+    super(message);
+    this.pauseMs = Math.min(pauseMs, LONGEST_PAUSE_MS);
+  }
+}
+
+/**
+ * Returns the response's JSON, and retries while the server is unavailable. It throws `Refused` or `Unavailable`, or an
+ * AbortError once the member has changed.
+ */
+async function request(method, path, { body, user, headers, ...how } = {}) {
+  const { signal = state.visit.signal, tries = TRIES.usual, onRetry = showRetry } = how;
+  const options = { method, signal, headers: { ...identity(user), ...headers } };
   if (body !== undefined) {
     options.body = JSON.stringify(body);
     options.headers['content-type'] = 'application/json';
   }
   for (let attempt = 1; ; attempt++) {
-    const response = await fetch(path, options);
-    if (response.status !== 503 || attempt > RETRIES) return answerOf(response);
-    const seconds = Number(response.headers.get('retry-after')) || 1;
-    show(
-      'wait',
-      `Not available at the moment (503). Trying again in ${seconds} s (${attempt} of ${RETRIES}).`,
-    );
-    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
-    clear('wait');
+    try {
+      const answer = await tryRequest(path, options);
+      signal.throwIfAborted();
+      return answer;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof Unavailable) || attempt === tries) throw error;
+      onRetry(error);
+      await pause(error.pauseMs, signal);
+    }
   }
+}
+
+async function tryRequest(path, options) {
+  const lostConnection = () => {
+    throw new Unavailable('No connection to the server.');
+  };
+  const response = await fetch(path, options).catch(lostConnection);
+  if ([502, 503, 504].includes(response.status)) {
+    const seconds = Number(response.headers.get('retry-after')) || 1;
+    throw new Unavailable(`Not available at the moment (${response.status}).`, seconds * 1_000);
+  }
+  const isJson = response.headers.get('content-type')?.startsWith('application/json');
+  const answer = isJson ? await response.json().catch(lostConnection) : {};
+  if (response.ok) return answer;
+  throw new Refused(response.status, answer.error ?? `the answer was ${response.status}`);
+}
+
+/** Ends early when the signal is aborted. */
+async function pause(ms, signal) {
+  const { promise, resolve } = Promise.withResolvers();
+  setTimeout(resolve, ms);
+  signal.addEventListener('abort', resolve);
+  await promise;
+  signal.removeEventListener('abort', resolve);
 }
 
 /** Returns the headers that identify the logged-in member, or `user` before the login. */
@@ -46,30 +86,33 @@ function identity(user) {
   return { 'x-user': state.session.email, authorization: `Bearer ${state.session.token}` };
 }
 
-async function answerOf(response) {
-  const isJson = response.headers.get('content-type')?.startsWith('application/json');
-  const answer = isJson ? await response.json() : {};
-  if (response.ok) return answer;
-  throw new Refused(response.status, answer.error ?? `the answer was ${response.status}`);
-}
-
 async function logIn(email, password) {
   const user = email.trim().toLowerCase();
   const { token } = await request('POST', '/login/session', { body: { email: user, password }, user });
   changeMember({ email: user, token });
   clear();
-  await refresh();
+  void refresh();
 }
 
-async function logOut() {
-  await request('DELETE', '/login/session').catch(() => undefined); // A session that is already gone is fine.
+/** The page does not wait for the server, which may be unavailable. */
+function logOut() {
+  const isUnconfirmed = isPaymentOpen();
+  const afterVisit = { signal: new AbortController().signal, onRetry: () => undefined };
+  // A session that cannot be ended expires by itself.
+  request('DELETE', '/login/session', afterVisit).catch(() => undefined);
   changeMember(undefined);
-  show('good', 'You are logged out.');
+  if (isUnconfirmed)
+    show(
+      'bad',
+      'You are logged out. Your payment was not confirmed, and is not sent again. Check your transfers.',
+    );
+  else show('good', 'You are logged out.');
 }
 
-/** Removes everything of the former member from the page. */
+/** Cancels the former member's requests, and removes everything of theirs from the page. */
 function changeMember(session) {
-  state.visit++;
+  state.visit.abort();
+  state.visit = new AbortController();
   saveSession(session);
   element('pay').reset();
   delete element('pay').dataset.key;
@@ -85,7 +128,6 @@ async function refresh() {
   state.refreshing = visit;
   try {
     const session = await request('GET', '/login/session');
-    if (state.visit !== visit) return;
     saveSession({ ...state.session, token: session.token });
     renderSession(session);
     const [balance, { transfers }, { members }] = await Promise.all([
@@ -93,13 +135,13 @@ async function refresh() {
       request('GET', '/transfers'),
       request('GET', '/members'),
     ]);
-    if (state.visit !== visit) return;
     renderBalance(balance);
     renderMembers(members);
     renderTransfers(transfers);
-    clear('lost-contact');
+    clear('unavailable');
   } catch (error) {
-    if (state.visit === visit) explain(error, 'Retrying.');
+    if (error instanceof Unavailable) showRetry(error);
+    else if (error.status === 401 || !isPaymentOpen()) explain(error);
   } finally {
     if (state.refreshing === visit) state.refreshing = undefined;
   }
@@ -107,55 +149,54 @@ async function refresh() {
 
 async function pay(form) {
   const { to, amount, memo } = Object.fromEntries(new FormData(form));
-  // The key stays until the form changes, so pressing the button again after a lost response does not pay twice.
+  // The key stays until the form changes, so neither a retry nor pressing the button again pays twice.
   form.dataset.key ??= randomKey();
-  const headers = { 'idempotency-key': form.dataset.key };
+  const { key } = form.dataset;
   const body = { to: to.trim().toLowerCase(), cents: parseCents(amount), memo };
   if (body.cents < 1 || body.cents > MOST_CENTS)
     return show('bad', `The amount must be from ${formatCents(1)} to ${formatCents(MOST_CENTS)}.`);
-  if (!(await sendPayment({ body, headers }))) return;
-  show('good', `Paid ${formatCents(body.cents)} to ${names.get(body.to) ?? body.to}.`);
+  const what = `${formatCents(body.cents)} to ${names.get(body.to) ?? body.to}`;
+  const isEdited = () => form.dataset.key !== key;
+  show('payment', `Paying ${what}…`);
+  try {
+    await request('POST', '/transfers', {
+      body,
+      headers: { 'idempotency-key': key },
+      tries: TRIES.payment,
+      onRetry: ({ message }) => show('payment', `${message} The payment is sent when it is back.`),
+    });
+  } catch (error) {
+    if (!(error instanceof Unavailable)) throw error;
+    const next = isEdited() ? 'Check your transfers.' : 'Press Pay again: it will not be made twice.';
+    return show('payment', `The payment of ${what} is not confirmed. ${next}`);
+  }
+  show('good', `Paid ${what}.`);
+  void refresh();
+  // What the member has typed meanwhile is the next payment.
+  if (isEdited()) return;
   form.reset();
   delete form.dataset.key;
   form.to.focus();
-  await refresh();
 }
 
-/** Returns whether the payment was made and its member is still there. Its idempotency key makes every retry safe. */
-async function sendPayment(options) {
-  const { visit } = state;
-  for (let attempt = 1; state.visit === visit; attempt++) {
-    try {
-      await request('POST', '/transfers', options);
-      return state.visit === visit;
-    } catch (error) {
-      if (state.visit !== visit) break;
-      if (error instanceof Refused) throw error;
-      if (attempt > PAYMENT_RETRIES) {
-        show('unconfirmed', 'The payment is not confirmed. Press Pay again: it will not be made twice.');
-        break;
-      }
-      show('payment', 'No connection to the server. The payment is sent when it is back.');
-      await new Promise((resolve) => setTimeout(resolve, 1000));
-    }
-  }
-  return false;
+/** Whether a payment is under way, or has ended without a confirmation. */
+function isPaymentOpen() {
+  const notice = element('notice');
+  return !notice.hidden && notice.dataset.reason === 'payment';
 }
 
-/** @param next what follows if there is no connection */
-function explain(error, next = 'Please try again.') {
-  const lost = error instanceof Refused && error.status === 401 && state.session !== undefined;
-  if (lost) {
+function showRetry({ message }) {
+  if (!isPaymentOpen()) show('unavailable', `${message} Retrying.`);
+}
+
+function explain(error) {
+  if (error.name === 'AbortError') return;
+  const isLost = error instanceof Refused && error.status === 401 && state.session !== undefined;
+  if (isLost) {
     changeMember(undefined);
     show('bad', 'Logged out: the session is gone. Please log in again.');
-  } else if (error instanceof Refused) {
-    show('bad', `${error.message[0].toUpperCase()}${error.message.slice(1)}.`);
-  } else if (
-    element('notice').hidden ||
-    !['payment', 'unconfirmed'].includes(element('notice').dataset.reason)
-  ) {
-    show('lost-contact', `No connection to the server. ${next}`);
-  }
+  } else if (error instanceof Unavailable) show('unavailable', `${error.message} Please try again.`);
+  else show('bad', `${error.message[0].toUpperCase()}${error.message.slice(1)}.`);
 }
 
 /** Shows a notice. `kind` is good, bad, or the reason for a wait. */
@@ -184,6 +225,7 @@ function render() {
 function renderSession({ instance, calls, since }) {
   element('login-instance').textContent = instance;
   element('calls').textContent = calls;
+  element('calls-unit').textContent = calls === 1 ? 'call' : 'calls';
   element('since').dateTime = since;
   element('since').textContent = new Date(since).toLocaleTimeString();
 }
@@ -287,7 +329,13 @@ onSubmit('register', async (form) => {
 });
 onSubmit('pay', pay);
 element('pay').addEventListener('input', (event) => delete event.currentTarget.dataset.key);
-element('log-out').addEventListener('click', (event) => void act(event.currentTarget, logOut));
+element('log-out').addEventListener('click', () => {
+  logOuts.postMessage(state.session.email);
+  logOut();
+});
+logOuts.addEventListener('message', ({ data: email }) => {
+  if (email === state.session?.email) logOut();
+});
 for (const button of document.querySelectorAll('[data-demo]')) {
   button.addEventListener('click', () => {
     element('email').value = button.dataset.demo;

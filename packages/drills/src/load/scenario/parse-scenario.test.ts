@@ -30,7 +30,7 @@ test("the example's scenario is valid", () => {
   );
   const { users, start, steps, end } = parseScenario(text, 'capacity.yaml');
   assert.equal(users.count, 5_000);
-  assert.deepEqual([start.length, steps.length, end.length], [1, 4, 1]);
+  assert.deepEqual([start.length, steps.length, end.length], [1, 5, 1]);
 });
 
 test('each error is reported with its location and a suggestion', () => {
