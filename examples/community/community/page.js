@@ -74,7 +74,7 @@ async function tryRequest(path, options) {
 /** Ends early when the signal is aborted. */
 async function pause(ms, signal) {
   const { promise, resolve } = Promise.withResolvers();
-  setTimeout(resolve, ms);
+  setTimeout(() => resolve(), ms);
   signal.addEventListener('abort', resolve);
   await promise;
   signal.removeEventListener('abort', resolve);
@@ -330,6 +330,7 @@ onSubmit('register', async (form) => {
 onSubmit('pay', pay);
 element('pay').addEventListener('input', (event) => delete event.currentTarget.dataset.key);
 element('log-out').addEventListener('click', () => {
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A BroadcastChannel reaches only its own origin.
   logOuts.postMessage(state.session.email);
   logOut();
 });
