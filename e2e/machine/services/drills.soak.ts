@@ -213,3 +213,28 @@ test('a kill-migrator that is killed leaves no folder', async () => {
   await verb.result;
   await eventually('nothing is left', () => !migrates() && !hasFolder());
 });
+
+/** Its page names the script of its build. A build without a bundle has no script at all, so no other version can stand in. */
+const BUILT_PAGE = `const [script, bundle] = require('node:fs').readFileSync('build', 'utf8').split(' ');
+process.once('SIGTERM', () => setTimeout(process.exit, 500));
+require('node:http').createServer(({ url }, response) => {
+  if (url === '/') response.writeHead(200, { 'content-type': 'text/html' }).end('<script src="' + script + '"></script>');
+  else response.writeHead(url === script && bundle ? 200 : 404).end(bundle);
+}).listen(process.env.PORT, process.env.HOST);
+`;
+
+test('a release whose pages do not get their script fails', async () => {
+  await using app = await AppFolder.create(
+    'name: shop\ntesting: true\nservices: { web: { run: node page.cjs } }\n',
+    {
+      files: { 'page.cjs': BUILT_PAGE, build: '/app-1.js start()' },
+    },
+  );
+  await app.must('up', '--detach');
+  const intact = await drill(app, 'restart');
+  assert.equal(intact.code, 0, intact.output);
+  await app.write('build', '/app-2.js');
+  const broken = await drill(app, 'restart');
+  assert.equal(broken.code, 1, broken.output);
+  assert.match(JSON.stringify(broken.drills), /a page lacks its script or style: GET \/app-2\.js: 404/);
+});

@@ -48,12 +48,17 @@ export function judge({ before, around, fault, mayFail }: RequestHistory): Judge
     tolerated: [] as RequestFinding[],
     askedAgain: around.filter(({ repeated, problem }) => repeated > 0 && problem === undefined).length,
   };
+  const unchecked = missingAssets(before);
+  const ofSteps = before.filter(({ isAsset }) => !isAsset);
   for (const request of around) {
-    const lost = lostSession(request, usual.get(request.step), before);
+    if (request.isAsset && unchecked.has(request.step)) continue;
+    const lost = request.isAsset ? undefined : lostSession(request, usual.get(request.step), ofSteps);
     if (lost !== undefined) judgement.lostSessions.push({ request, what: lost });
     else if (request.problem !== undefined) {
-      const list = mayFail && wasUnderWay(request, fault) ? judgement.tolerated : judgement.failed;
-      list.push({ request, what: request.problem });
+      const isMissing = isMissingAsset(request);
+      const isAllowed = mayFail && wasUnderWay(request, fault) && !isMissing;
+      const what = isMissing ? `a page lacks its script or style: ${request.problem}` : request.problem;
+      (isAllowed ? judgement.tolerated : judgement.failed).push({ request, what });
     }
   }
   return judgement;
@@ -61,7 +66,19 @@ export function judge({ before, around, fault, mayFail }: RequestHistory): Judge
 
 /** Returns the problems in the baseline. With any, the drill would prove nothing. */
 export function wrongBefore(before: readonly RequestRecord[]): readonly string[] {
-  return [...new Set(before.flatMap(({ problem }) => problem ?? []))];
+  return [...new Set(before.flatMap(({ problem, isAsset }) => (isAsset ? [] : (problem ?? []))))];
+}
+
+/** Returns the names of the scripts and styles that failed in the baseline. Something in front of the router may serve those. */
+export function missingAssets(before: readonly RequestRecord[]): ReadonlySet<string> {
+  return new Set(
+    before.filter(({ isAsset, problem }) => isAsset && problem !== undefined).map(({ step }) => step),
+  );
+}
+
+/** An instance has responded and did not have it, which no fault excuses. */
+function isMissingAsset({ isAsset, status }: RequestRecord): boolean {
+  return isAsset === true && status !== undefined && status < 500 && !COMES_LATER.has(status);
 }
 
 /** These statuses mean that the request came at a bad time, not that a session is missing. */

@@ -41,6 +41,11 @@ export function textReport(shown: DrillReport): string {
     `  status     ${shown.firstProblem ?? 'the fault was not seen as its first problem'}`,
     ...moved.map((text) => `  moved      ${text}`),
     `  requests   ${requests}, of which ${failedRequests(outcome)} failed`,
+    ...(outcome.assets === undefined
+      ? []
+      : [
+          `  pages      ${counted(outcome.assets, 'request was', 'requests were')} for their scripts and styles`,
+        ]),
     ...(askedAgain === 0
       ? []
       : [`  waited     ${counted(askedAgain, 'request')} had to be retried, and then succeeded`]),

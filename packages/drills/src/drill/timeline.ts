@@ -5,7 +5,7 @@ import { OperationError, sleepOrThrow } from '@holdfast/base';
 import type { RequestRecord } from '../load/request-record.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
-import { judge, wrongBefore, type Judgement } from './judge.ts';
+import { judge, missingAssets, wrongBefore, type Judgement } from './judge.ts';
 import { latencies, type Latencies } from './latencies.ts';
 
 /** What a drill needs from the load generator, wherever that runs. */
@@ -41,6 +41,8 @@ export interface DrillScript {
 
 export interface DrillOutcome extends Judgement {
   readonly requests: number;
+  /** How many of them were for the scripts and styles of pages, if any. */
+  readonly assets?: number;
   /** When the fault began, in ms on the clock of the requests. */
   readonly began: number;
   /** The time from the fault until everything was ready again, in ms. */
@@ -65,6 +67,8 @@ export async function runDrill(scene: DrillScript): Promise<DrillOutcome> {
     throw new OperationError(
       `responses are already wrong before the fault, so nothing was done:\n  ${wrong.join('\n  ')}`,
     );
+  for (const name of missingAssets(before))
+    progress(`${name} fails already, so it is not checked that pages get it`);
   const { history: around, result } = await underLoad(scene, async () => {
     await pause(LEAD, signal);
     progress(drill.does);
@@ -78,9 +82,11 @@ export async function runDrill(scene: DrillScript): Promise<DrillOutcome> {
     return { fault: { began, gone, back }, notBack };
   });
   const { fault, notBack } = result;
+  const assets = [...before, ...around].filter(({ isAsset }) => isAsset).length;
   return {
     ...judge({ before, around, fault, mayFail: drill.mayFail }),
     requests: before.length + around.length,
+    ...(assets > 0 && { assets }),
     began: fault.began,
     backAfter: fault.back - fault.began,
     latencies: latencies([...before, ...around], fault),

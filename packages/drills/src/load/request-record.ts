@@ -12,6 +12,8 @@ export interface RequestRecord {
   readonly status?: number;
   /** The response cleared or changed one of the user's cookies. */
   readonly losesCookie: boolean;
+  /** It was for a page's script or style, and is no step of the scenario. */
+  readonly isAsset?: true;
   /** What was wrong with the response, or why there was none. */
   readonly problem?: string;
 }

@@ -30,9 +30,9 @@ async function historyOf(
   for (let due = machineTime() + gap; !over.aborted; due += gap) {
     const pause = due - machineTime();
     if (pause > 0) await sleep(Math.ceil(pause), over);
-    const asked = group.actInTurn(users).then((request) => {
+    const asked = group.actInTurn(users, due).then((requests) => {
       underWay.delete(asked);
-      if (request !== undefined) history.push({ due, ...request });
+      history.push(...requests);
     });
     underWay.add(asked);
   }

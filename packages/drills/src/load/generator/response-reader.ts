@@ -7,8 +7,10 @@ export interface HttpResponse {
   readonly status: number;
   /** The values of its Set-Cookie headers. */
   readonly cookies: readonly string[];
-  /** Empty unless `wantsBody` is set. */
+  /** Empty unless `wantsBody` or `isPage` is set. */
   readonly body: string;
+  /** It is HTML, and `wantsPage` is set. */
+  readonly isPage?: true;
   /** The raw status line and headers, present only if `wantsBody` is set. */
   readonly headers?: string;
   /** The Retry-After of a 503 response, in seconds. */
@@ -21,6 +23,8 @@ export interface ResponseExpectation {
   /** A response to HEAD has no body, whatever its headers say. */
   readonly isHead: boolean;
   readonly wantsBody: boolean;
+  /** The body is wanted if it is HTML. */
+  readonly wantsPage?: boolean;
   /** An event stream in response to a GET never ends, so it counts as complete with its headers. */
   readonly isGet?: boolean;
 }
@@ -38,6 +42,7 @@ const NOTHING: Buffer = Buffer.alloc(0);
 const MOST_HEAD_BYTES = 1_000_000;
 const UNAVAILABLE = 503;
 const EVENT_STREAM = /\r\ncontent-type: *text\/event-stream\b/i;
+const HTML = /\r\ncontent-type: *text\/html\b/i;
 
 export class ResponseReader {
   readonly #expected: ResponseExpectation;
@@ -126,6 +131,7 @@ export class ResponseReader {
       cookies,
       mayGoOn: mayContinue,
       ...(retryAfter && { retryAfter: Number(retryAfter) }),
+      ...(this.#expected.wantsPage === true && HTML.test(text) && { isPage: true }),
     };
     if (this.#expected.wantsBody) this.#head = { ...this.#head, headers: text };
     return phase;
@@ -156,7 +162,8 @@ export class ResponseReader {
 
   #readBody(next: Phase): boolean {
     const part = this.#unread.subarray(0, Math.min(this.#left, this.#unread.length));
-    if (this.#expected.wantsBody && part.length > 0) this.#body.push(part);
+    const isWanted = this.#expected.wantsBody || this.#head?.isPage === true;
+    if (isWanted && part.length > 0) this.#body.push(part);
     this.#left -= part.length;
     this.#unread = this.#unread.subarray(part.length);
     return this.#left === 0 && this.#enter(next);

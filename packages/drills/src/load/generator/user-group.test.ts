@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { judge, wrongBefore } from '../../drill/judge.ts';
 import { parseScenario } from '../scenario/parse-scenario.ts';
 import { UserGroup } from './user-group.ts';
 
@@ -103,4 +104,53 @@ test('a user whose start has failed retries at the next start, and the others do
   );
   assert.deepEqual([await group.start(3), await group.start(3)], [['POST /login: 500'], []]);
   assert.equal(asked.length, 4);
+});
+
+const HTML = { 'content-type': 'text/html; charset=utf-8' };
+
+test("in a drill, a user loads a page's own scripts and styles as a browser does", async (t) => {
+  const page = `<base href="/shop/"><link rel="Stylesheet" href="a.css?v=1&amp;x"><link rel="icon" href="i.png">
+    <script src="https://shop.example/b.js"></script><link rel="modulepreload" href="../c.js"><script>1</script>
+    <script src="//cdn.example/d.js"></script><script nomodule src="e.js"></script><script type="text/plain" src="f.js"></script>
+    <noscript><link rel="stylesheet" href="g.css"></noscript><script src="data:text/javascript,1"></script>`;
+  const destinations: unknown[] = [];
+  const text = 'steps: [{ path: /, headers: { x-forwarded-host: shop.example } }]';
+  const { group, asked } = await played(t, text, (response, request) => {
+    destinations.push(response.req.headers['sec-fetch-dest']);
+    return request === 'GET /' ? response.writeHead(200, HTML).end(page) : response.end();
+  });
+  await group.start(1);
+  await group.act(1);
+  assert.deepEqual(asked.splice(0), ['GET /'], 'a capacity test sends only its steps');
+  await group.actInTurn(1);
+  assert.deepEqual(asked.toSorted(), ['GET /', 'GET /b.js', 'GET /c.js', 'GET /shop/a.css?v=1&x']);
+  assert.deepEqual(new Set(destinations), new Set([undefined, 'script', 'style']));
+});
+
+test('a script that goes missing fails a drill that tolerates errors, unless it was missing before', async (t) => {
+  let script = 'old';
+  const statuses: Record<string, number> = { 'GET /old.js': 200, 'GET /crashed.js': 502 };
+  const { group } = await played(t, 'steps: [{ path: / }]', (response, request) => {
+    const page = `<script src="/${script}.js"></script><script src="/elsewhere.js"></script>`;
+    if (['GET /', 'GET /fallback.js'].includes(request)) response.writeHead(200, HTML).end(page);
+    else response.writeHead(statuses[request] ?? 404).end();
+  });
+  await group.start(4);
+  const before = await group.actInTurn(4);
+  const around = [];
+  for (script of ['new', 'fallback', 'crashed']) around.push(...(await group.actInTurn(4)));
+  const fault = { began: 0, gone: Infinity, back: Infinity };
+  const { failed, tolerated, lostSessions } = judge({ before, around, fault, mayFail: true });
+  assert.deepEqual(
+    [failed, tolerated, lostSessions].map((findings) => findings.map(({ what }) => what)),
+    [
+      [
+        'a page lacks its script or style: GET /new.js: 404',
+        'a page lacks its script or style: GET /fallback.js: a page instead of the script or style',
+      ],
+      ['GET /crashed.js: 502'],
+      [],
+    ],
+  );
+  assert.deepEqual(wrongBefore(before), []);
 });

@@ -5,8 +5,10 @@ import { machineTime, type RequestRecord } from '../request-record.ts';
 import { placeholderName, requestName } from '../scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from '../scenario/scenario.ts';
 import { Connections, ResponseTimeout, type RequestOutcome } from './connections.ts';
+import { pageAssets, type AssetStep } from './page-assets.ts';
 import { VirtualUser, type Chance } from './virtual-user.ts';
 
+const OK = 200;
 /** Login and logout requests are retried on this status, this often and with this growing pause in ms. */
 const UNAVAILABLE = 503;
 const TRIES = 5;
@@ -27,7 +29,12 @@ interface SeenResponse {
   /** The response's Retry-After, in seconds. */
   readonly retryAfter?: number;
   readonly losesCookie: boolean;
+  /** The scripts and styles of a page. */
+  readonly assets?: readonly AssetStep[];
 }
+
+/** What a browser takes a response for. A capacity test sends only the scenario's own requests, and needs neither. */
+type BrowserUse = 'page' | 'asset';
 
 /** How many users one process handles at once. */
 const AT_ONCE = 16;
@@ -114,16 +121,35 @@ export class UserGroup {
     return user && (await this.#ask(user, this.#nextStep(user), users)).failure;
   }
 
-  /** Sends a request as the next of the first `users` users, and retries it after a Retry-After response. */
-  async actInTurn(users: number): Promise<Omit<RequestRecord, 'due'> | undefined> {
+  /**
+   * Sends a request as the next of the first `users` users. If it returns a page, they then load its scripts and styles.
+   * @param due when it was scheduled, in ms of `machineTime`
+   */
+  async actInTurn(users: number, due = machineTime()): Promise<RequestRecord[]> {
     const user = this.#users[this.#turn % this.shareOf(users)];
     this.#turn += 1;
-    if (user === undefined) return undefined;
-    const step = this.#nextStep(user);
+    if (user === undefined) return [];
+    const { assets = [], ...own } = await this.#record(user, this.#nextStep(user), users, 'page');
+    const loading = assets
+      .filter(({ target }) => user.needsAsset(target, own.answered))
+      .map(async (asset): Promise<RequestRecord> => {
+        const record = await this.#record(user, asset, users, 'asset');
+        return { ...record, due: own.answered, isAsset: true };
+      });
+    return [{ ...own, due }, ...(await Promise.all(loading))];
+  }
+
+  /** Sends a request, and retries it after a Retry-After response. */
+  async #record(
+    user: VirtualUser,
+    step: Step,
+    users: number,
+    use: BrowserUse,
+  ): Promise<Omit<RequestRecord, 'due'> & Pick<SeenResponse, 'assets'>> {
     const giveUp = machineTime() + PATIENCE;
     for (let repeated = 0; ; repeated += 1) {
       const sent = machineTime();
-      const { failure, retryAfter, ...outcome } = await this.#ask(user, step, users);
+      const { failure, retryAfter, ...outcome } = await this.#ask(user, step, users, use);
       const answered = machineTime();
       const pause = Math.max(RETRY_PAUSE, (retryAfter ?? Infinity) * 1000);
       if (answered + pause > giveUp || this.#isStopped) {
@@ -193,33 +219,25 @@ export class UserGroup {
     }
   }
 
-  async #ask(user: VirtualUser, request: UserRequest, users: number): Promise<SeenResponse> {
-    const outcome = await this.#send(user, request, users);
-    const result =
-      outcome instanceof Error
-        ? { losesCookie: false }
-        : {
-            losesCookie: user.losesCookie(outcome),
-            ...defined({ status: outcome.status, retryAfter: outcome.retryAfter }),
-          };
-    const failed = (what: string): SeenResponse => ({
-      ...result,
-      failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof ResponseTimeout },
-    });
-    if (outcome instanceof Error) return failed(outcome.message);
-    const { status } = outcome;
-    const isRight = request.status === undefined ? status < 400 : status === request.status;
-    if (!isRight)
-      return failed(`${status}${request.status === undefined ? '' : `, expected ${request.status}`}`);
-    const lacking = user.remember(request, outcome);
-    return lacking === undefined ? result : failed(`the response (${status}) has no ${lacking} to keep`);
-  }
-
-  async #send(user: VirtualUser, request: UserRequest, users: number): Promise<RequestOutcome> {
+  async #ask(
+    user: VirtualUser,
+    request: UserRequest,
+    users: number,
+    use?: BrowserUse,
+  ): Promise<SeenResponse> {
     const lacking = user.lacks(request);
-    if (lacking !== undefined) return new Error(`no response has supplied ${placeholderName(lacking)}`);
+    if (lacking !== undefined)
+      return seenResponse(user, request, new Error(`no response has supplied ${placeholderName(lacking)}`));
     const message = user.message(request, this.#host, this.#chance(user.number, users));
-    return new Promise((done) => this.#connections.send(message, done));
+    const outcome = await new Promise<RequestOutcome>((done) =>
+      this.#connections.send(use === undefined ? message : { ...message, wantsPage: true }, done),
+    );
+    const seen = seenResponse(user, request, outcome);
+    if (outcome instanceof Error || outcome.isPage !== true || outcome.status !== OK) return seen;
+    if (use === 'page') return { ...seen, assets: pageAssets(outcome.body, request, message.bytes) };
+    // A single-page application returns its page for every path that it does not know.
+    const what = `${nameOf(request)}: a page instead of the script or style`;
+    return { ...seen, failure: { what, isLate: false } };
   }
 
   #chance(user: number, users: number): Chance {
@@ -230,6 +248,28 @@ export class UserGroup {
     const other = 1 + ((user + Math.floor(this.#random() * (among - 1))) % among);
     return { random: this.#random, unique: `${seed}-${this.#sent * parts + part}`, other };
   }
+}
+
+/** Judges a response, and lets the user remember what it has. */
+function seenResponse(user: VirtualUser, request: UserRequest, outcome: RequestOutcome): SeenResponse {
+  const result =
+    outcome instanceof Error
+      ? { losesCookie: false }
+      : {
+          losesCookie: user.losesCookie(outcome),
+          ...defined({ status: outcome.status, retryAfter: outcome.retryAfter }),
+        };
+  const failed = (what: string): SeenResponse => ({
+    ...result,
+    failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof ResponseTimeout },
+  });
+  if (outcome instanceof Error) return failed(outcome.message);
+  const { status } = outcome;
+  const isRight = request.status === undefined ? status < 400 : status === request.status;
+  if (!isRight)
+    return failed(`${status}${request.status === undefined ? '' : `, expected ${request.status}`}`);
+  const lacking = user.remember(request, outcome);
+  return lacking === undefined ? result : failed(`the response (${status}) has no ${lacking} to keep`);
 }
 
 function nameOf(request: UserRequest | Step): string {

@@ -29,6 +29,12 @@ export interface Chance {
 /** Whether a placeholder can be filled does not depend on chance. */
 const ANY_CHANCE: Chance = { random: () => 0, unique: '', other: 1 };
 
+/**
+ * How long a user keeps a script or style, in ms. With a browser's real cache, a drill would request each only before its fault. Without
+ * any, a page with many would multiply the load.
+ */
+const ASSET_CACHE_TIME = 5_000;
+
 export class VirtualUser {
   /** The user's number, starting at 1. */
   readonly number: number;
@@ -36,6 +42,8 @@ export class VirtualUser {
   readonly #protocol: string;
   readonly #kept = new Map<string, string>();
   readonly #cookies = new Map<string, string>();
+  /** When each script or style was last requested, by its path and query. */
+  readonly #assets = new Map<string, number>();
 
   /** @param protocol the protocol of the application's URL */
   constructor(number: number, scenario: Scenario, protocol = 'http:') {
@@ -85,6 +93,14 @@ export class VirtualUser {
       this.#kept.set(name, value);
     }
     return undefined;
+  }
+
+  /** Returns whether the user has to request this script or style now, and then counts it as cached. */
+  needsAsset(target: string, now: number): boolean {
+    for (const [known, at] of this.#assets) if (now - at >= ASSET_CACHE_TIME) this.#assets.delete(known);
+    if (this.#assets.has(target)) return false;
+    this.#assets.set(target, now);
+    return true;
   }
 
   /** Whether the response clears or changes one of the user's cookies. */
