@@ -1,4 +1,4 @@
-/** Tests servers that refuse: a missing privilege, a read-only server, and no shadow of the same series. */
+/** Tests servers that refuse: a missing privilege, a read-only server, a backup's locks, and no shadow of the same series. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -6,9 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { OperationError } from '@holdfast/base';
+import { until } from '@holdfast/testing/until';
+import { prepareLease } from '../src/locks/lease.ts';
 import { MigrationFailure } from '../src/migration-failure.ts';
 import { migrationStatus } from '../src/migration-status.ts';
-import { setOf, sharedServer, withDatabase } from './support.ts';
+import { setOf, sharedServer, withDatabase, withFilledDatabase, type TestDatabase } from './support.ts';
 
 const server = await sharedServer();
 
@@ -37,6 +39,40 @@ test('a missing privilege is reported with the statement that needs it, and the 
     await admin.query('GRANT ALTER ON app.* TO little');
     await run(set, { url });
     assert.deepEqual(await rows('SELECT * FROM t ORDER BY id'), whole);
+  }));
+
+/** Ends the backup once a statement has waited for it for longer than a migration's own would. */
+async function outlastBackup({ admin, rows }: TestDatabase, running: Promise<unknown>): Promise<void> {
+  const waiting = `SELECT 1 FROM information_schema.PROCESSLIST
+    WHERE STATE = 'Waiting for backup lock' AND TIME_MS > 1500 AND INFO RLIKE 'CREATE TABLE|COMMIT'`;
+  let hasEnded = false;
+  const ended = Promise.allSettled([running]).then(() => (hasEnded = true));
+  await until('the migrator waits', 60_000, async () => hasEnded || (await rows(waiting)).length > 0);
+  await admin.query('BACKUP STAGE END');
+  await ended;
+  await running;
+}
+
+test('a base backup delays the creation of the journal and its commits, and fails neither', () =>
+  withDatabase(server, async (database) => {
+    const { admin, run, rows } = database;
+    const first = { 'V1__t.sql': 'CREATE TABLE t (id INT PRIMARY KEY);\nINSERT INTO t VALUES (1);' };
+    await prepareLease(admin, 'app');
+    for (const stage of ['START', 'BLOCK_DDL']) await admin.query(`BACKUP STAGE ${stage}`);
+    await outlastBackup(database, run(setOf(first)));
+
+    // A row lock keeps the next statement running until the backup has blocked commits.
+    await withFilledDatabase(server, async ({ admin: holder }) => {
+      for (const sql of ['BEGIN', 'SELECT * FROM app.t FOR UPDATE']) await holder.query(sql);
+      const running = run(setOf({ ...first, 'V2__move.sql': 'UPDATE t SET id = 2 WHERE id = 1;' }));
+      const updating =
+        "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Updating' AND INFO LIKE '%UPDATE t %'";
+      await until('the statement runs', 60_000, async () => (await rows(updating)).length > 0);
+      for (const stage of ['START', 'BLOCK_COMMIT']) await admin.query(`BACKUP STAGE ${stage}`);
+      await holder.query('ROLLBACK');
+      await outlastBackup(database, running);
+    });
+    assert.deepEqual(await rows('SELECT * FROM t'), [[2]]);
   }));
 
 test('a read-only server is reported, nothing is changed, and the run resumes when it is writable again', () =>

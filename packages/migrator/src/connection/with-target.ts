@@ -2,7 +2,7 @@
 
 import { OperationError, UserError } from '@holdfast/base';
 import { connect, disconnect, stopStatement, type DatabaseTarget } from './connect.ts';
-import { explained } from '../run/statement-error.ts';
+import { explained, isBlocked } from '../run/statement-error.ts';
 
 export interface TargetOptions {
   /** The database's URL. See connection-url.ts. */
@@ -10,6 +10,9 @@ export interface TargetOptions {
   /** Kills the running statement. */
   readonly signal: AbortSignal;
 }
+
+const BLOCKED =
+  'Another connection was in their way, and the next run resumes where this one stopped. If that fails too, see: holdfast database top';
 
 /** Connects, runs `work` and disconnects. Aborting the signal kills the running statement. */
 export async function withTarget<Result>(
@@ -28,9 +31,13 @@ export async function withTarget<Result>(
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof UserError || error instanceof OperationError) throw error;
-    throw new OperationError(`the migrations of ${target.database} were stopped: ${explained(error)}`, {
-      cause: error,
-    });
+    const advice = isBlocked(error) ? `. ${BLOCKED}` : '';
+    throw new OperationError(
+      `the migrations of ${target.database} were stopped: ${explained(error)}${advice}`,
+      {
+        cause: error,
+      },
+    );
   } finally {
     signal.removeEventListener('abort', stop);
     await stopping;

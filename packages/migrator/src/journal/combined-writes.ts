@@ -6,6 +6,7 @@
 
 import type { Connection } from 'mysql2/promise';
 import { errorNumber } from '@holdfast/mariadb';
+import { OWN_LOCK_WAIT_SECONDS } from '../connection/change-own-table.ts';
 
 export interface JournalWrite {
   readonly sql: string;
@@ -18,7 +19,11 @@ export interface JournalWrite {
 
 /** Starts a transaction, even if a migration has made the session read-only. */
 export const begin: JournalWrite = { sql: 'START TRANSACTION READ WRITE', values: [] };
-export const commit: JournalWrite = { sql: 'COMMIT', values: [] };
+/** A base backup blocks all commits at its end, so giving up would help nobody. */
+export const commit: JournalWrite = {
+  sql: `SET STATEMENT lock_wait_timeout = ${OWN_LOCK_WAIT_SECONDS} FOR COMMIT`,
+  values: [],
+};
 
 /** The error number for a write that changed no row is this plus the write's index. MariaDB does not use this range. */
 const unchanged = 31_000;
