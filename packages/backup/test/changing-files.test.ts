@@ -8,6 +8,7 @@ import { pollUntil, seededRandom, sleep } from '@holdfast/base';
 import type { LogArchiver } from '../src/archiver/log-archiver.ts';
 import { VolumeKeeper } from '../src/archiver/volume-keeper.ts';
 import { verifySnapshots } from '../src/verify/verify.ts';
+import { remoteVolume } from '../src/volumes/files/remote-volume.ts';
 import type { VolumeFiles } from '../src/volumes/files/volume-files.ts';
 import { planVolumes, snapshotPresent } from '../src/volumes/plan-volumes.ts';
 import { VolumeRestore } from '../src/volumes/restore-volumes.ts';
@@ -17,7 +18,7 @@ import { retainSnapshots, Sweep } from '../src/volumes/snapshots/snapshot-retent
 import type { TakenSnapshot } from '../src/volumes/snapshots/take-snapshot.ts';
 import { VolumeFollower } from '../src/volumes/snapshots/volume-follower.ts';
 import { soak } from '@holdfast/testing/soak';
-import { Bench, described, throughAgent, VOLUMES } from './volume-bench.ts';
+import { Bench, certificate, described, listening, throughAgent, VOLUMES } from './volume-bench.ts';
 
 interface Following extends AsyncDisposable {
   readonly follower: VolumeFollower;
@@ -387,4 +388,42 @@ test('the backup process says how recent the files are, and keeps only a volume 
   await until(() => open === 0);
   assert.deepEqual(archiver.volumes, { files: { snapshot: 1e12, until: time } });
   assert.deepEqual(bench.store.requests, []);
+});
+
+test('a volume counts as away while its agent is evicted or has yet to start, and not when the store fails', async () => {
+  const opening = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<void>();
+  await using agents = new AsyncDisposableStack();
+  let agent: Awaited<ReturnType<typeof listening>> | undefined;
+  const bench = new Bench(async (files) => {
+    opening.resolve();
+    await started.promise;
+    agent ??= agents.use(await listening(files));
+    const { signal } = new AbortController();
+    return remoteVolume(
+      { host: '127.0.0.1', port: agent.port, certificate, signal },
+      new AsyncDisposableStack(),
+    );
+  });
+  bench.write('upload', 'first');
+  await using following = follow(bench);
+  const { follower, scan } = following;
+  const first = scan();
+  await opening.promise;
+  assert.equal(follower.isReconnecting, true);
+  started.resolve();
+  await first;
+  assert.equal(follower.isReconnecting, false);
+
+  await agent?.[Symbol.asyncDispose]();
+  await assert.rejects(scan(), /ECONNREFUSED/);
+  assert.equal(follower.isReconnecting, true);
+
+  agent = undefined;
+  bench.write('upload', 'second');
+  bench.store.onRequest = (request) => {
+    if (request.startsWith('create')) throw new Error('the store is full');
+  };
+  await assert.rejects(scan(), /the store is full/);
+  assert.equal(follower.isReconnecting, false);
 });

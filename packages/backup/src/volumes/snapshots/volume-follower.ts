@@ -45,7 +45,8 @@ export class VolumeFollower {
   /** The number of names that each round has to look at, which is 0 while a watch spares that. */
   names = 0;
   /** The volume went away or could not be opened, as when its agent moves, and no round has read it since. */
-  isReconnecting = false;
+  #hasGone = false;
+  #isOpening = false;
   /** It is set while a round is running. */
   activity: { readonly at: number; readonly text: string } | undefined;
 
@@ -56,6 +57,11 @@ export class VolumeFollower {
     this.#deps = deps;
     this.#request = { ...deps, progress };
     this.checked = deps.checked;
+  }
+
+  /** Opening a volume waits for its agent's pod, which may take minutes while a node is drained. */
+  get isReconnecting(): boolean {
+    return this.#hasGone || this.#isOpening;
   }
 
   get hasChanges(): boolean {
@@ -84,11 +90,11 @@ export class VolumeFollower {
       this.activity = { at: now(), text: `a snapshot of ${volume} is starting` };
       try {
         const taken = await this.#takeUnlessQuiet(round);
-        this.isReconnecting = false;
+        this.#hasGone = false;
         return taken;
       } catch (error) {
         // If the volume responds, then something else has failed, such as the store.
-        if ((await this.#watchState()) !== undefined) this.isReconnecting = false;
+        if ((await this.#watchState()) !== undefined) this.#hasGone = false;
         await this.#closeInDoubt();
         await this.#endLarge();
         // The snapshot may have been written although its request has failed, or a restore may have written one.
@@ -125,7 +131,7 @@ export class VolumeFollower {
     try {
       return await this.#files?.watchState();
     } catch {
-      this.isReconnecting = true;
+      this.#hasGone = true;
       await this.#close();
       return undefined;
     }
@@ -204,12 +210,15 @@ export class VolumeFollower {
   async #open(): Promise<VolumeFiles> {
     const { volumes, volume, signal } = this.#deps;
     const owner = this.previous?.owner;
+    this.#isOpening = this.#files === undefined;
     try {
       this.#files ??= await volumes.open(volume, { purpose: 'snapshot', owner, signal });
       return this.#files;
     } catch (error) {
-      this.isReconnecting = true;
+      this.#hasGone = true;
       throw error;
+    } finally {
+      this.#isOpening = false;
     }
   }
 
