@@ -1,5 +1,5 @@
 /** What a server is doing: its connections, statements and locks. */
-export { ownerOf, type ServerConnection } from '../src/activity/connections.ts';
+export { MARK_AS_SHELL, ownerOf, type ServerConnection } from '../src/activity/connections.ts';
 export type { DatabaseUse } from '../src/activity/database-use.ts';
 export { DatabaseWatch, watchFor } from '../src/activity/database-watch.ts';
 export { attemptSql, PAUSE_SECONDS, pauseSql } from '../src/activity/lock-retry.ts';

@@ -1,4 +1,4 @@
-/** Holdfast's own tables, and which of the user's tables are safe. */
+/** Holdfast's own tables, which of the user's tables are safe, and the warnings about their locks. */
 export {
   erase,
   ERASURE_PROCEDURE,
@@ -42,3 +42,4 @@ export {
   type TableFacts,
   type TableProblem,
 } from '../src/tables/table-safety.ts';
+export { blocksApplication } from '../src/activity/lock-warning.ts';

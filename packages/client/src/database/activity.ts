@@ -45,6 +45,8 @@ export interface TopConnection extends Omit<ServerConnection, 'waitsFor' | 'host
   readonly waitsFor?: { readonly lock: string; readonly holders: readonly string[] };
   /** The connections that wait for it directly. */
   readonly blocks: readonly string[];
+  /** How many wait for it, directly or behind those. */
+  readonly blocksInAll: number;
 }
 
 export interface Top {
@@ -75,11 +77,11 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
   const connections = listed.flatMap(({ server, found }) => {
     const idOf = (connection: number): string =>
       `${servers.length > 1 ? `${server}/` : ''}${connection < 0 ? `detached${connection}` : connection}`;
-    const blocked = new Map<number, string[]>();
+    const blocked = new Map<number, number[]>();
     for (const { connection, waitsFor } of found)
       for (const holder of waitsFor?.holders ?? []) {
         const waiters = blocked.get(holder) ?? [];
-        waiters.push(idOf(connection));
+        waiters.push(connection);
         blocked.set(holder, waiters);
       }
     return found.map(({ host, waitsFor, ...one }): TopConnection => ({
@@ -90,13 +92,22 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
         instance: instanceAt?.(host),
         waitsFor: waitsFor && { ...waitsFor, holders: waitsFor.holders.map(idOf) },
       }),
-      blocks: blocked.get(one.connection) ?? [],
+      blocks: (blocked.get(one.connection) ?? []).map(idOf),
+      blocksInAll: countBehind(one.connection, blocked),
     }));
   });
   return {
     connections: connections.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(b) - ageOf(a)),
     unreachable,
   };
+}
+
+/** @param blocked the direct waiters of each connection, which may form a cycle */
+function countBehind(holder: number, blocked: ReadonlyMap<number, readonly number[]>): number {
+  const found = new Set([holder]);
+  // A set's iterator also visits what is added meanwhile.
+  for (const connection of found) for (const waiter of blocked.get(connection) ?? []) found.add(waiter);
+  return found.size - 1;
 }
 
 function rankOf({ blocks, waitsFor }: TopConnection): number {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { migratorUser } from '../accounts.ts';
 import { connectionsOf, type Process } from './connections.ts';
 import { pauseSql } from './lock-retry.ts';
 
@@ -101,5 +102,24 @@ test('a queue for a row waits for those that have locked that row, also among re
   assert.deepEqual(
     connectionsOf({ processes, locks: [], rowLocks }).map(({ waitsFor }) => waitsFor?.holders),
     [undefined, [1], [1], [2]],
+  );
+});
+
+test("a person's shell and an idle backup are told from the other users of their accounts", () => {
+  const transaction = { time: 1_000, rowsLocked: 1, rowsChanged: 0 };
+  const processes = [
+    { ...process(1, '', '', migratorUser), transaction },
+    { ...process(2, '', '', migratorUser), transaction },
+    process(3, '', '', migratorUser),
+    process(4, '', '', 'holdfast'),
+    process(5, 'BACKUP STAGE START', 'Waiting for backup lock', 'holdfast'),
+  ];
+  const marks = [2, 3].map((id) => lock(id, 'SHARED_NO_WRITE', `holdfast-shell-${id}`, 'User lock'));
+  const locks = [...marks, lock(4, 'BACKUP_START', '', 'Backup lock')];
+  assert.deepEqual(
+    connectionsOf({ processes, locks, rowLocks: [] }).map(
+      ({ connection, owner }) => `${connection} ${owner}`,
+    ),
+    ['1 migrator', '2 shell', '4 backup', '5 backup'],
   );
 });

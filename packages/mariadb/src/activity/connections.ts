@@ -51,7 +51,7 @@ export interface ServerSnapshot {
 
 export interface ServerConnection extends Pick<Process, 'host' | 'time' | 'transaction' | 'detached'> {
   readonly connection: number;
-  /** A service, an account of `database.accounts`, `migrator`, `replication`, `backup` or `holdfast`. */
+  /** A service, an account of `database.accounts`, `migrator`, `shell`, `replication`, `backup` or `holdfast`. */
   readonly owner: string;
   /** It cannot be killed, because Holdfast needs it or it is `detached`. */
   readonly isInternal: boolean;
@@ -62,6 +62,10 @@ export interface ServerConnection extends Pick<Process, 'host' | 'time' | 'trans
   readonly waitsFor?: { readonly lock: string; readonly holders: readonly number[] };
 }
 
+const SHELL_LOCK = 'holdfast-shell-';
+/** `database shell` uses the migrator's account, and a lock is the only mark of a session that others can see. Nobody waits for this one. */
+export const MARK_AS_SHELL = `DO GET_LOCK(CONCAT('${SHELL_LOCK}', CONNECTION_ID()), 0)`;
+
 const TABLE_WAIT = 'Waiting for table metadata lock';
 /** A schema change has one of these while it waits for the exclusive lock. */
 const UPGRADABLE = /^MDL_SHARED_(?:UPGRADABLE|NO_WRITE|NO_READ_WRITE)$/;
@@ -69,6 +73,8 @@ const STOPS_READS = /^MDL_(?:EXCLUSIVE|SHARED_NO_READ_WRITE)$/;
 const STOPS_WRITES = /^MDL_(?:EXCLUSIVE|SHARED_(?:NO_READ_WRITE|NO_WRITE|READ_ONLY))$/;
 /** `FLUSH TABLES WITH READ LOCK` and the stages of a backup hold these. Writers hold the other backup locks. */
 const FREEZES = /^MDL_BACKUP_(?:FTWRL|START|FLUSH|WAIT_)/;
+/** Only `BACKUP STAGE` takes these, which a base backup and a server's clone both use. */
+const BACKS_UP = /^MDL_BACKUP_(?:START|FLUSH|WAIT_)/;
 const WANTS_TO_FREEZE = /^(?:flush|backup|set\b.*\bread_only)\b/i;
 const READS = /^[\s(]*(?:select|with|show|explain|analyze)\b/i;
 const CHANGES_TABLE = /^(?:alter|create|drop|rename|truncate|optimize|lock|flush|backup)\b/i;
@@ -77,7 +83,13 @@ type Wait = ServerConnection['waitsFor'];
 type Shaped = Process & { readonly shape: string };
 
 /** Returns the connections that run a statement, have an open transaction, or hold a lock, and the transactions without one. */
-export function connectionsOf({ processes: listed, locks, rowLocks }: ServerSnapshot): ServerConnection[] {
+export function connectionsOf({
+  processes: listed,
+  locks: held,
+  rowLocks,
+}: ServerSnapshot): ServerConnection[] {
+  const locks = held.filter((lock) => !isShellMark(lock));
+  const heldBy = Map.groupBy(held, ({ holder }) => holder);
   const processes = listed.map(withoutPause).map((one) => ({ ...one, shape: shapeInAnyMode(one.sql) }));
   const rowWait = rowWaits(processes, rowLocks);
   const metadataWait = metadataWaits(processes, locks);
@@ -89,7 +101,9 @@ export function connectionsOf({ processes: listed, locks, rowLocks }: ServerSnap
     const idle = idleState(transaction !== undefined, withLock.has(id));
     return {
       connection: id,
-      ...(detached === undefined ? ownerOf(process) : { owner: '-', isInternal: true, detached }),
+      ...(detached === undefined
+        ? ownerOf(process, heldBy.get(id))
+        : { owner: '-', isInternal: true, detached }),
       host,
       time,
       state: command === 'Sleep' ? idle : state || command,
@@ -116,14 +130,21 @@ function withoutPause(process: Process): Process {
   return sql === undefined ? process : { ...process, sql, state: TABLE_WAIT };
 }
 
-export function ownerOf({
-  user,
-  sql,
-}: Pick<Process, 'user' | 'sql'>): Pick<ServerConnection, 'owner' | 'isInternal'> {
+function isShellMark({ type, name }: MetadataLock): boolean {
+  return type === 'User lock' && name.startsWith(SHELL_LOCK);
+}
+
+/** @param locks those that the connection holds, which tell the users of one account apart */
+export function ownerOf(
+  { user, sql }: Pick<Process, 'user' | 'sql'>,
+  locks: readonly MetadataLock[] = [],
+): Pick<ServerConnection, 'owner' | 'isInternal'> {
   // The idle ledger waits in one long statement.
   if (user === migratorUser && sql === AWAIT_SUBMISSION) return { owner: 'holdfast', isInternal: true };
-  if (user === migratorUser) return { owner: 'migrator', isInternal: false };
-  if (user === adminUser) return { owner: /^backup\b/i.test(sql) ? 'backup' : 'holdfast', isInternal: true };
+  if (user === migratorUser)
+    return { owner: locks.some(isShellMark) ? 'shell' : 'migrator', isInternal: false };
+  const isBackup = /^backup\b/i.test(sql) || locks.some(({ mode }) => BACKS_UP.test(mode));
+  if (user === adminUser) return { owner: isBackup ? 'backup' : 'holdfast', isInternal: true };
   if (/^(?:system user|event_scheduler|holdfast-replica-.*|holdfast-heartbeat)$/.test(user))
     return { owner: user === 'event_scheduler' ? 'holdfast' : 'replication', isInternal: true };
   return { owner: serviceOf(user).replace(/^holdfast-(?:reader-|writer-)?/, ''), isInternal: false };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ServerConnection } from './connections.ts';
-import { lockWarning } from './lock-warning.ts';
+import { blocksApplication, lockWarning } from './lock-warning.ts';
 
 const IDLE = {
   owner: 'web',
@@ -34,4 +34,10 @@ test('a transaction without a connection is named before anything waits for it, 
   const orphan = { ...holder, connection: -1, state, detached: { xids: ["X'61',X'',1"] } };
   assert.equal(lockWarning([orphan]), `a ${state} holds locks; see: holdfast database top`);
   assert.equal(lockWarning([{ ...orphan, time: 0 }]), undefined);
+});
+
+test("only a wait of the application's own statements counts as blocking it", () => {
+  const blocks = (owner: string): boolean =>
+    blocksApplication(lockWarning([holder, { ...waiter(5_000), owner }]) ?? assert.fail(owner));
+  assert.deepEqual(['web', 'migrator', 'shell'].map(blocks), [true, false, false]);
 });

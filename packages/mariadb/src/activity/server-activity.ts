@@ -8,6 +8,7 @@ import { ServerSession, type ServerRow } from '../server-session.ts';
 import {
   connectionsOf,
   ownerOf,
+  type MetadataLock,
   type Process,
   type ServerConnection,
   type ServerSnapshot,
@@ -63,21 +64,22 @@ async function snapshotOf(session: ServerSession): Promise<ServerSnapshot> {
   const processes = (await session.rows(PROCESSES)).map((row) =>
     processOf(row, transactions.get(Number(row['ID']))),
   );
+  const locks = await metadataLocks(session);
+  return { processes: [...processes, ...(await detachedOf(session, open, rowLocks))], rowLocks, locks };
+}
+
+async function metadataLocks(session: ServerSession): Promise<MetadataLock[]> {
   // A server also starts where the plugin metadata_lock_info is not installed.
   const locks = await session.rows(LOCKS).catch((error: unknown) => {
     if (errorNumber(error) !== UNKNOWN_TABLE) throw error;
     return [];
   });
-  return {
-    processes: [...processes, ...(await detachedOf(session, open, rowLocks))],
-    rowLocks,
-    locks: locks.map((row) => ({
-      holder: Number(row['THREAD_ID']),
-      type: String(row['LOCK_TYPE']),
-      mode: String(row['LOCK_MODE']),
-      name: String(row[row['LOCK_TYPE'] === 'User lock' ? 'TABLE_SCHEMA' : 'TABLE_NAME'] ?? ''),
-    })),
-  };
+  return locks.map((row) => ({
+    holder: Number(row['THREAD_ID']),
+    type: String(row['LOCK_TYPE']),
+    mode: String(row['LOCK_MODE']),
+    name: String(row[row['LOCK_TYPE'] === 'User lock' ? 'TABLE_SCHEMA' : 'TABLE_NAME'] ?? ''),
+  }));
 }
 
 /**
@@ -154,7 +156,8 @@ async function kill(session: ServerSession, id: number): ReturnType<ServerActivi
     });
   const found = await find();
   if (found === undefined) throw new UserError(`there is no connection ${id}; see: holdfast database top`);
-  const { owner, isInternal } = ownerOf(processOf(found));
+  const locks = (await metadataLocks(session)).filter(({ holder }) => holder === id);
+  const { owner, isInternal } = ownerOf(processOf(found), locks);
   if (isInternal)
     throw new UserError(`connection ${id} is Holdfast's own (${owner}); end the one that it waits for`);
   if (found['COMMAND'] !== 'Sleep') {

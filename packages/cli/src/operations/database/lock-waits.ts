@@ -20,18 +20,31 @@ export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
     const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
     if (holder === undefined) return [];
     const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
-    const kill = holder.isInternal ? '' : ` To end it: holdfast database kill ${holder.id}${flags}`;
-    const advice = holder.detached === undefined ? kill : ` See: holdfast database top${flags}`;
     return {
       key: `${owner} ${holder.id}`,
-      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}.${advice}`,
+      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}. ${adviceOf(holder, flags)}`,
     };
   });
 }
 
+function adviceOf({ id, isInternal, detached }: TopConnection, flags: string): string {
+  if (detached !== undefined) return `See: holdfast database top${flags}`;
+  if (isInternal)
+    return `You need not act: it continues when that is done. If that takes minutes, see: holdfast database top${flags}`;
+  return `It continues when that connection releases the lock. To end it: holdfast database kill ${id}${flags}`;
+}
+
+const OWN_WORK: Readonly<Partial<Record<string, string>>> = {
+  backup: "a base backup or a server's clone",
+  holdfast: "Holdfast's own work on the database",
+  replication: 'replication',
+};
+
 function holderText(holder: TopConnection, lock: string): string {
   const { id, owner, instance = owner, state, statement } = holder;
   if (holder.detached !== undefined) return `a ${state}, which has ${lock}`;
+  const own = holder.isInternal ? OWN_WORK[owner] : undefined;
+  if (own !== undefined) return `${own} (connection ${id})`;
   return `connection ${id} of ${instance}, which has ${lock} (${statement === '' ? state : 'running'} for ${duration(ageOf(holder))})`;
 }
 

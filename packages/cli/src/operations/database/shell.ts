@@ -4,6 +4,7 @@ import { abortable, messageOf, OperationError } from '@holdfast/base';
 import type { ProgramStreams, SqlAccess } from '@holdfast/client/database';
 import { closeConnection, connectionOptions, parseConnectionUrl } from '@holdfast/mariadb';
 import { syncTablePrivileges } from '@holdfast/mariadb/accounts';
+import { MARK_AS_SHELL } from '@holdfast/mariadb/activity';
 
 /** The read address leads to the primary when there is no replica, so the session itself refuses writes. */
 const READ_ONLY = 'SET SESSION TRANSACTION READ ONLY';
@@ -14,17 +15,23 @@ export interface ShellRequest extends ProgramStreams {
   readonly asTables: boolean;
 }
 
+/** `database top` does not show an external database, which therefore needs no mark. */
+function setupOf({ app }: SqlAccess, read: boolean): string[] {
+  return [...(app.database?.topology === 'external' ? [] : [MARK_AS_SHELL]), ...(read ? [READ_ONLY] : [])];
+}
+
 /** @returns whether every statement succeeded */
 export async function runShell(
   access: SqlAccess,
   { read, asTables, ...streams }: ShellRequest,
 ): Promise<boolean> {
   const { database = '' } = parseConnectionUrl(access.url);
+  const setup = setupOf(access, read);
   const args = [
     '--default-character-set=utf8mb4',
     '--max-allowed-packet=1G',
     `--database=${database}`,
-    ...(read ? [`--init-command=${READ_ONLY}`] : []),
+    ...(setup.length === 0 ? [] : [`--init-command=${setup.join('; ')}`]),
     ...(asTables ? ['--table'] : []),
   ];
   const code = await access.run('mariadb', args, streams);
@@ -38,9 +45,10 @@ export async function runShell(
  * @returns its rows, or the number of rows that it changed
  */
 export async function runStatement(
-  { url }: SqlAccess,
+  access: SqlAccess,
   { sql, read, signal }: { readonly sql: string; readonly read: boolean; readonly signal: AbortSignal },
 ): Promise<{ rows: unknown[] } | { affectedRows: number }> {
+  const { url } = access;
   const connection = await createConnection({
     ...connectionOptions(url),
     dateStrings: true,
@@ -48,7 +56,7 @@ export async function runStatement(
   });
   connection.on('error', () => undefined);
   try {
-    if (read) await connection.query(READ_ONLY);
+    for (const statement of setupOf(access, read)) await connection.query(statement);
     const [result] = await abortable(connection.query(sql), signal);
     if (Array.isArray(result)) return { rows: result };
     await syncTablePrivileges(url);
