@@ -17,7 +17,7 @@ function run(
   const key = (durations['lookup'] ?? 0) > 5 ? '' : 'k';
   const examination = {
     plan: [{ table: 't', type: key === '' ? 'ALL' : 'ref', key, rows: 1, extra: '' }],
-    rows: 1,
+    rows: key === '' ? 50_000 : 1,
     isEstimated: false,
   };
   const statements = Object.entries(durations).map(([shape, ms]) => {
@@ -60,6 +60,22 @@ test('a version names its slower and its new statements, also after a rollback',
   run(store, 'b', [100, 120], { lookup: 0.2, list: 80, added: 1 });
   run(store, 'a', [120, 200], { lookup: 0.2, list: 20 });
   assert.deepEqual(changes(store, 200), ['list b slower', 'added b new']);
+});
+
+test('a few slow executions prove a slowdown only if the server does more work for them', () => {
+  const store = new QueryStore(0);
+  run(store, 'a', [0, 4], { lookup: 0.2, list: 0.5, report: 200 });
+  run(store, 'b', [4, 8], { lookup: 9, list: 6, report: 900 });
+  assert.deepEqual(changes(store, 8), ['lookup b slower']);
+});
+
+test('a busy host slows every statement down, and only one that stands out is named', () => {
+  const all = (ms: number): Record<string, number> =>
+    Object.fromEntries(Array.from({ length: 19 }, (_, n) => [`statement ${n}`, ms]));
+  const store = new QueryStore(0);
+  run(store, 'a', [0, 100], { ...all(2), list: 2 });
+  run(store, 'b', [100, 200], { ...all(12), list: 100 });
+  assert.deepEqual(changes(store, 200), ['list b slower']);
 });
 
 test('a migration alone is a release, and the changed plan comes before the statements that it has delayed', () => {

@@ -1,8 +1,9 @@
 /** Ranks statements by their total time, and finds those that a release has added or slowed down. Pure. */
 import { defined, shortDigest } from '@holdfast/base';
 import { total } from '@holdfast/base/metrics';
-import { isSlower, percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
+import { percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
 import type { Period, QueryStore, StoredStatement } from './query-store.ts';
+import { isSlowedDown, typicalSlowdown, type Comparison } from './slowdown.ts';
 
 /** Durations are in ms. */
 export interface Performance {
@@ -120,18 +121,27 @@ function changesIn(
     versioned.filter(({ version }) => version !== newest).map((one) => [one.shape, one]),
   );
   const early = ({ periods }: StoredStatement): Period[] => periods.filter(({ to }) => to <= schemaChangedAt);
-  return (statement) => {
-    if (statement.version !== newest) return undefined;
+  const comparisonsOf = (statement: StoredStatement): Comparison[] => {
     const old = former.get(statement.shape);
     // The old version runs on the new schema during a release, which would hide what the migration has done.
     const baselines = [old && (early(old).length > 0 ? early(old) : old.periods), early(statement)];
     const after = sumOf(statement.periods.filter(({ from }) => from >= schemaChangedAt));
     // The only examination since the change may be in a period that began before it.
     after.examination ??= sumOf(statement.periods.filter(({ to }) => to > schemaChangedAt)).examination;
-    const before = baselines.map((periods) => sumOf(periods ?? [])).find((one) => isSlower(one, after));
-    if (before !== undefined)
-      return { kind: 'slower', before: performanceOf(before), after: performanceOf(after) };
-    return old === undefined && former.size > 0 ? { kind: 'new' } : undefined;
+    return baselines.map((periods) => ({ before: sumOf(periods ?? []), after }));
+  };
+  const compared = new Map(
+    versioned.filter(({ version }) => version === newest).map((one) => [one, comparisonsOf(one)]),
+  );
+  const typical = typicalSlowdown(
+    [...compared.values()].flatMap((own) => own.find(({ before }) => before.count > 0) ?? []),
+  );
+  return (statement) => {
+    if (statement.version !== newest) return undefined;
+    const slowed = compared.get(statement)?.find((one) => isSlowedDown(one, typical));
+    if (slowed !== undefined)
+      return { kind: 'slower', before: performanceOf(slowed.before), after: performanceOf(slowed.after) };
+    return former.size > 0 && !former.has(statement.shape) ? { kind: 'new' } : undefined;
   };
 }
 
