@@ -150,6 +150,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly failedOverFrom?: string;
   /** In ms since the epoch. */
   readonly failedOverAt?: number;
+  /** During a switchover: the server that becomes the primary. */
+  readonly switchingTo?: string;
   /** Set while the primary commits without a replica's acknowledgement. */
   readonly commitsAlone?: true;
   /** Kubernetes only: since when a managed database has been continuously ready. */

@@ -121,6 +121,7 @@ export const COMPONENT_SCHEMAS = {
       comparison: comparisonStatusSchema.exactOptional(),
       failedOverFrom: text('For a few minutes after a failover: the primary that failed.').exactOptional(),
       failedOverAt: integer('When that failover happened, in ms since the epoch.').exactOptional(),
+      switchingTo: text('During a switchover: the server that becomes the primary.').exactOptional(),
       commitsAlone: z.boolean().describe('It is set if writes do not wait for a replica.').exactOptional(),
     })
     .describe('The database, as the services see it.'),

@@ -262,6 +262,7 @@ const STATUS: Complete<Status> = {
     ],
     failedOverAt: 1,
     failedOverFrom: 'db-0',
+    switchingTo: 'db-1',
     commitsAlone: true,
     comparison: {
       state: 'repairing',
