@@ -85,3 +85,5 @@ export {
   type ReleaseStep,
   type ReplicaSiteRole,
 } from '../src/release/state.ts';
+export { hasServingPrimary, switchoverOf, type PrimaryGap } from '../src/platform/primary-gap.ts';
+export { primaryGapOf } from '../src/controller/health-conditions.ts';

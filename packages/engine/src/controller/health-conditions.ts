@@ -3,9 +3,13 @@
  * only where it applies. Pure.
  */
 import type { Observation } from '../platform/observation.ts';
+import type { PrimaryGap } from '../platform/primary-gap.ts';
 import type { ContractStatus, Status } from '../platform/status.ts';
 import { comparisonCondition } from './comparison-condition.ts';
+import { stateText } from './problems/problem-text.ts';
 import type { StatusCondition } from './status-condition.ts';
+
+const SWITCHING_OVER = 'SwitchingOver';
 
 /** The parts of an observation that these conditions are derived from. */
 export interface HealthFacts {
@@ -48,10 +52,24 @@ export function healthConditions({
 /** The condition's last transition time also tells a later controller since when the database has been up. */
 function databaseReady(database: HealthFacts['database']): StatusCondition[] {
   if (database === undefined || database.topology === 'none' || database.topology === 'external') return [];
-  const { state, problem = `it is ${state}` } = database;
+  const { state, switchingTo, problem = stateText(state) } = database;
+  const reason = switchingTo === undefined ? 'Unavailable' : SWITCHING_OVER;
   return state === 'ready'
     ? [{ type: 'DatabaseReady', status: 'True', reason: 'Ready', message: 'it accepts connections' }]
-    : [{ type: 'DatabaseReady', status: 'False', reason: 'Unavailable', message: problem }];
+    : [{ type: 'DatabaseReady', status: 'False', reason, message: problem }];
+}
+
+/** Reads from a stored `DatabaseReady` condition since when no primary has served, and why. */
+export function primaryGapOf(
+  condition:
+    | { readonly status: string; readonly reason?: string; readonly lastTransitionTime?: string }
+    | undefined,
+): PrimaryGap | undefined {
+  if (condition?.status !== 'False') return undefined;
+  return {
+    since: Date.parse(condition.lastTransitionTime ?? '') || 0,
+    isOutage: condition.reason !== SWITCHING_OVER,
+  };
 }
 
 function backedUp(backup: HealthFacts['backup']): StatusCondition[] {

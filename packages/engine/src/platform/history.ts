@@ -47,6 +47,7 @@ export interface TimelineEvent {
     | 'failover'
     | 'switchover'
     | 'server-down'
+    | 'maintenance'
     | 'start'
     | 'migration'
     | 'failed-migration'

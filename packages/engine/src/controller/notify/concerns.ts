@@ -107,12 +107,14 @@ function keyOf({ kind, scope }: Symptom): string {
 
 function delayOf(
   { kind, severity, scope, reason, effect }: Problem,
-  { services }: AppStatus,
+  { services, database }: AppStatus,
 ): number | undefined {
   // A restore holds the migrations on purpose.
   if (isHoldReason(reason) || [NOT_RESTORED_YET, NOT_REPLACED_YET].includes(reason)) return undefined;
   // A drain moves a volume with its instance, and may take as long for either.
   if (kind === 'backup' && reason.includes(VOLUME_IS_AWAY)) return DELAYS.degraded;
+  // A switchover that does not end becomes an outage by itself.
+  if (kind === 'database-down' && database.switchingTo !== undefined) return undefined;
   // No instance fails while none can be started.
   if (kind === 'wait')
     return services.some(({ name, ready, wanted }) => name === scope && ready === 0 && wanted > 0)

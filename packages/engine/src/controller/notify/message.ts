@@ -36,6 +36,7 @@ export function messageOf({ event, incident }: Transition, sender: Sender, now: 
   const problem = {
     ...found,
     reason: withTargetFlags(found.reason, flags),
+    ...(found.advice !== undefined && { advice: withTargetFlags(found.advice, flags) }),
     command: `holdfast ${found.command}${flags}`,
   };
   const { part, reason, effect, advice, command } = problem;

@@ -60,9 +60,38 @@ test('a database or a server that fails on a full volume leads with that volume'
     return problemsOf({ ...HEALTHY, database: { ...HEALTHY.database, state, members } })[0]?.reason;
   };
   for (const state of ['unready', 'ready']) {
-    assert.match(first(state, 4_096) ?? '', /^the volume of db-1 is full: free some space.*\nit is unready$/);
-    assert.equal(first(state, 1e8), 'it is unready');
+    assert.match(
+      first(state, 4_096) ?? '',
+      /^the volume of db-1 is full: free some space.*\nit does not pass its readiness check$/,
+    );
+    assert.equal(first(state, 1e8), 'it does not pass its readiness check');
   }
+});
+
+test('a switchover is no outage', () => {
+  const problem = 'it is switching over to db-1';
+  const database = {
+    topology: 'replication',
+    state: 'unready',
+    switchingTo: 'db-1',
+    problem,
+    members: [REPLICA],
+  };
+  assert.deepEqual(outline({ database, waiting: [{ part: 'database', reason: problem }] }), [
+    'waiting database',
+  ]);
+});
+
+test('statements that wait for a lock are a failure that leads to the blocker, with one server or several', () => {
+  const problem =
+    'connection 7 of web (idle in a transaction) holds up other statements with a row lock in stock';
+  const single = { topology: 'single', state: 'ready', problem, members: [{ ...PRIMARY, problem }] };
+  const several = { ...HEALTHY.database, members: [{ ...PRIMARY, warnings: [problem] }, REPLICA] };
+  for (const database of [single, several])
+    assert.deepEqual(
+      problemsOf({ ...HEALTHY, database }).map(({ kind, severity, command }) => [kind, severity, command]),
+      [['lock', 'failing', 'database top']],
+    );
 });
 
 test('a first start is no outage', () => {

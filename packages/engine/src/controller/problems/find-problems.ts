@@ -1,6 +1,7 @@
 /** Lists what is wrong with an application, for `status`, `deploy`, the App's conditions, the dashboard and drills. Pure. */
 import { counted, duration, firstLine } from '@holdfast/base/text';
 import { fullVolume } from '@holdfast/mariadb-ha/status';
+import { blocksApplication } from '@holdfast/mariadb/tables';
 import { hasExpiryWarning } from '@holdfast/router/certificates';
 import { jobId } from '@holdfast/spec/jobs';
 import { isFailedState } from '../../platform/components.ts';
@@ -15,6 +16,7 @@ import { comparisonCondition } from '../comparison-condition.ts';
 import type { AppStatus } from '../control.ts';
 import { withNextStep } from './next-step.ts';
 import { affectsReadiness, orderProblems, type Kind, type Problem, type Symptom } from './order-problems.ts';
+import { stateText } from './problem-text.ts';
 import { isStanding, withoutAcknowledged } from './standing-warnings.ts';
 
 /**
@@ -72,6 +74,9 @@ function problem(
 }
 
 function warning(part: string, reason = '', command = `logs ${part}`): Symptom[] {
+  // The server itself is well, but the requests that wait for the lock hang.
+  if (blocksApplication(reason))
+    return problem('lock', part, reason, { scope: 'database', command: 'database top' });
   return problem(kindOfWarning(part, reason), part, reason, { severity: 'warning', command });
 }
 
@@ -141,7 +146,9 @@ function ofComponent(name: keyof typeof EFFECTS, status: AppStatus): Symptom[] {
   if (state === 'ready' || state === 'none') return warning(name, text);
   const kind = `${name}-down` as const;
   if (state === 'unknown') return problem(kind, name, text, { severity: 'warning' });
-  const reason = text ?? `it is ${state}`;
+  const reason = text ?? stateText(state);
+  if (name === 'database' && status.database.switchingTo !== undefined && !isFailedState(state))
+    return problem(kind, name, reason, { severity: 'waiting' });
   if (isFailedState(state) || !isExpected(name, status))
     return problem(kind, name, reason, { effect: EFFECTS[name] });
   // Everything else waits for a new database, whereas a new router or ledger is only one wait among others.
@@ -171,7 +178,7 @@ function ofMember(member: MemberStatus, database: AppStatus['database']): Sympto
   // The database's own entry already describes its primary.
   if (role === 'primary' && state === database.state) return notes;
   const severity = isFailedState(state) ? 'failing' : 'warning';
-  const text = (reason === database.problem ? undefined : reason) ?? `it is ${state}`;
+  const text = (reason === database.problem ? undefined : reason) ?? stateText(state);
   return [...problem('database-server', id, text, { severity, scope: 'database', command }), ...notes];
 }
 
@@ -233,7 +240,7 @@ function ofInstance(instance: InstanceStatus, { name, ready, wanted }: ServiceSt
   const { id, state, address, problem: text } = instance;
   const severity = severityOf(instance);
   if (severity === undefined) return state === 'starting' || state === 'stopping' ? [] : warning(id, text);
-  const reason = text === undefined ? `it is ${state}` : `${state}: ${text}`;
+  const reason = text === undefined ? stateText(state) : `${state}: ${text}`;
   const about = { scope: name, hasOwnCause: OWN_CAUSE.test(firstLine(reason)) };
   // A worker has no address, and no user waits for its response.
   return ready === 0 && wanted > 0 && address !== ''

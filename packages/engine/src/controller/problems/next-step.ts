@@ -55,15 +55,22 @@ function adviceOfDatabase({ topology, state, problem = '', members = [] }: Statu
   const stuck = members.filter((member) => isStuck(member, problem));
   // Without a majority no write is acknowledged, so a failover would not help. Nor does one begin while a missing server may have later writes.
   if (stuck.length > 0 && (2 * stuck.length >= members.length || problem.includes('cannot prove')))
-    return `Act: bring back ${listed(stuck.map(({ id }) => id))}. The database then continues by itself.`;
+    return bringBack(stuck);
   if (state === 'ready') return 'Wait: Holdfast starts the replicas again.';
   return members.length > 1
     ? 'Wait: Holdfast promotes another server, or starts the primary again.'
     : 'Wait: Holdfast starts the server again.';
 }
 
+/** No command of Holdfast starts a server: it does that itself wherever it can, so the log has what prevents it. */
+function bringBack(servers: readonly MemberStatus[]): string {
+  const ids = servers.map(({ id }) => id);
+  return `Act: bring back ${listed(ids)}. The database then continues by itself. Check the host and the disk of each, and then its log: holdfast logs ${ids[0]}`;
+}
+
 /** A server that waits for others has their condition in its own problem, and so has the database. */
 function isStuck({ id, state, problem = '' }: MemberStatus, ofDatabase: string): boolean {
+  if (state === 'ready') return false;
   if (ofDatabase.includes('cannot prove')) return ofDatabase.includes(` ${id}: does not respond`);
   return (
     isFailedState(state) || (!problem.includes('cannot prove') && /does not (respond|answer)/.test(problem))

@@ -13,6 +13,7 @@ export const KINDS = [
   'migration',
   'release',
   'divergence',
+  'lock',
   'database-server',
   'instance',
   'backup',
@@ -99,6 +100,7 @@ export function isFault({ kind }: Symptom): boolean {
 const BESIDE_READINESS: readonly Kind[] = [
   'node',
   'divergence',
+  'lock',
   'backup',
   'contract',
   ...KINDS.slice(KINDS.indexOf('wait') + 1),

@@ -43,3 +43,8 @@ export function problemText(problem: Problem, index: number, mostSymptoms = Infi
 export function instanceState({ state, problem }: InstanceStatus): string {
   return state === 'dead' && problem === undefined ? 'stopped' : state;
 }
+
+/** Describes a state that has come without a reason. */
+export function stateText(state: string): string {
+  return state === 'unready' ? 'it does not pass its readiness check' : `it is ${state}`;
+}

@@ -17,6 +17,7 @@ export interface StatusChanges {
   readonly failedMigrations: readonly Change[];
   readonly serversDown: readonly Change[];
   readonly primaryChanges: readonly Change[];
+  readonly maintenance: readonly Change[];
 }
 
 /** Compares two statuses, and updates `lastPrimary`. */
@@ -31,7 +32,22 @@ export function statusChanges(
     failedMigrations: failedMigrations(before.migrations, now.migrations),
     serversDown: serversDown(before.database, now.database),
     primaryChanges: primaryChanges(lastPrimary, now.database),
+    maintenance: maintenanceChanges(before, now),
   };
+}
+
+/** A status that has only conditions, or none at all, says nothing about maintenance. */
+function maintenanceChanges(before: Partial<Status>, now: Partial<Status>): Change[] {
+  const isOn = now.maintenance !== undefined;
+  if (
+    before.services === undefined ||
+    now.services === undefined ||
+    isOn === (before.maintenance !== undefined)
+  )
+    return [];
+  return [
+    { kind: 'maintenance', part: 'application', text: `maintenance was turned ${isOn ? 'on' : 'off'}` },
+  ];
 }
 
 /** Reports each service whose desired number of instances has changed. */
