@@ -63,7 +63,9 @@ export function failoverOf(
   database: Status['database'],
   lease: DatabaseLease | undefined,
 ): FailoverReadiness {
-  const { topology, state, members = [] } = database;
+  const { topology, state, switchingTo, members = [] } = database;
+  if (switchingTo !== undefined)
+    return { sentence: `A switchover to ${switchingTo} is under way.`, isSafe: false };
   const outage = lease && outageText(lease, members);
   if (outage !== undefined) return { sentence: outage, outage, isSafe: false };
   if (topology === 'single' && state !== 'ready')

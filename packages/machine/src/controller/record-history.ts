@@ -31,7 +31,14 @@ export function recordHistory<P extends ResolvedApp>(
     due = undefined;
     const status = signal.aborted ? undefined : controller.status();
     const revisions = controller.store.desired?.active?.templates ?? {};
-    if (status !== undefined && timeline.observe(Date.now(), { status, revisions })) save();
+    const now = Date.now();
+    const known = new Set(timeline.events(now));
+    if (status === undefined || !timeline.observe(now, { status, revisions })) return;
+    save();
+    // The servers change their primary without a step of the controller, whose log would otherwise lack it.
+    for (const event of timeline.events(now))
+      if (!known.has(event) && ['switchover', 'failover'].includes(event.kind))
+        controller.report(event.part, 'state', event.text);
   };
   // The status reflects an event only once the reconciliation has stored its observation.
   const forget = controller.onEvent(() => (due ??= setImmediate(observe)));

@@ -39,6 +39,7 @@ export class Timeline {
       ...found.scalings,
       ...found.serversDown,
       ...found.primaryChanges,
+      ...found.maintenance,
       ...found.crashes,
       ...sessionLosses(last.status.services, status.services),
       ...replicatedLosses(last.status, status),

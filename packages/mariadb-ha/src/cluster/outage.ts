@@ -16,11 +16,14 @@ export function outageText(lease: DatabaseLease, members: readonly Member[]): st
   if (primary.state === 'ready' && (primary.role === 'primary' || members.every(isWell))) return undefined;
   if (members.every(({ state, problem }) => ['absent', 'starting'].includes(state) && problem === undefined))
     return undefined;
-  const cause =
-    primary.state === 'ready'
-      ? `${primary.id} has stopped being the primary, and runs as a replica.`
-      : `The primary ${primary.id} is down: ${conditionOf(primary)}.`;
-  return `${cause} ${successorText(lease, primary, members)}`;
+  return `${causeText(primary)} ${successorText(lease, primary, members)}`;
+}
+
+function causeText(primary: Member): string {
+  if (primary.state !== 'ready') return `The primary ${primary.id} is down: ${conditionOf(primary)}.`;
+  return primary.problem === undefined
+    ? `${primary.id} has stopped being the primary, and runs as a replica.`
+    : `The primary ${primary.id} runs only as a replica: ${conditionOf(primary)}.`;
 }
 
 function successorText(lease: DatabaseLease, primary: Member, members: readonly Member[]): string {
@@ -43,5 +46,7 @@ function isWell({ state }: Member): boolean {
 }
 
 function conditionOf({ state, problem }: Member): string {
-  return firstLine(problem ?? `it is ${state}`).replace(/\.$/, '');
+  return firstLine(
+    problem ?? (state === 'unready' ? 'its server does not respond' : `it is ${state}`),
+  ).replace(/\.$/, '');
 }

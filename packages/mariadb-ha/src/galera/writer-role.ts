@@ -334,7 +334,8 @@ export class WriterRole {
       return false;
     }
     if (!(await this.#closeForSwitchover(target, lease, running))) return false;
-    if (await keeper.insist(claimOf(target, epoch + 1), { epoch })) log(`switches over to ${target}`);
+    if (await keeper.insist(claimOf(target, epoch + 1), { epoch }))
+      log(`steps down in a switchover to ${target}`);
     return true;
   }
 

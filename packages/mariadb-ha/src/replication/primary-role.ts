@@ -182,7 +182,7 @@ export class PrimaryRole {
     await this.#reads.closeOthers(running, await connectionsExcept(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     await this.#admitAll(session);
-    log(`switches over to ${member.id}`);
+    log(`steps down in a switchover to ${member.id}`);
     return true;
   }
 

@@ -169,12 +169,14 @@ function requeueAfter(result: ReconcileResult): number {
   const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
   if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
   if (instances.some(({ state }) => state === 'starting' || state === 'unready')) return UNREADY_INTERVAL;
-  // No watch event announces a new certificate in a Secret, that the backup pod has stopped reporting, or that a notification is due.
+  // No watch event announces a new certificate in a Secret, that the backup pod has stopped reporting, that a switchover is stuck, or
+  // that a notification is due.
   const unwatched = [
     result.problem,
     result.status?.router.problem,
     result.notify,
     result.database?.failedOverFrom,
+    result.database?.switchingTo,
     result.backup,
   ];
   if (unwatched.some((found) => found !== undefined)) return PROBLEM_INTERVAL;

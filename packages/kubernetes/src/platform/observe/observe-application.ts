@@ -7,8 +7,10 @@ import { hostAndPort } from '@holdfast/base/network';
 import {
   blockedDatabase,
   databaseOf,
+  primaryGapOf,
   sideBySide,
   sideOf,
+  switchoverOf,
   type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
@@ -344,6 +346,7 @@ function databaseObservation(
     ...(primary === undefined
       ? { problem: noPrimary(members) }
       : { readySince: readySince(primary.pod, input.databaseReady, input.now) }),
+    ...switchoverOf(isSingle ? undefined : lease, members, primaryGapOf(input.databaseReady), input.now),
     ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(desired.app, view, input),

@@ -26,6 +26,7 @@ export function timelineEvents(
     ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, found.scalings),
     ...as({ reason: 'ServerDown', action: 'Run', type: 'Warning' }, found.serversDown),
     ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, found.primaryChanges),
+    ...as({ reason: 'MaintenanceChanged', action: 'Maintain', type: 'Normal' }, found.maintenance),
     ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, found.crashes),
     ...as({ reason: 'MigrationFailed', action: 'Migrate', type: 'Warning' }, found.failedMigrations),
   ];
@@ -57,6 +58,7 @@ const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly
   ['InstancesChanged', { kind: 'scaling' }],
   ['PrimaryChanged', { kind: 'failover' }],
   ['ServerDown', { kind: 'server-down' }],
+  ['MaintenanceChanged', { kind: 'maintenance' }],
   ['Crashed', { kind: 'crash' }],
   ['SessionsLost', { kind: 'session-loss' }],
 ]);

@@ -51,6 +51,7 @@ import {
 } from './member-processes.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import { leaseFolder } from '../state/state-folder.ts';
+import { PrimaryGaps } from './primary-gaps.ts';
 
 /** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
 const PROBE_TIMEOUT = 1_000;
@@ -73,6 +74,7 @@ export class MachineMembers {
   /** When each process was last seen ready, or else first seen. */
   readonly #readyAt = new Map<string, number>();
   readonly #haveServed = new Set<string>();
+  readonly #gaps = new PrimaryGaps();
   #prepared: ResolvedMembers | undefined;
 
   constructor(deps: SupervisorDependencies, onChange: () => void, signal: AbortSignal) {
@@ -84,8 +86,9 @@ export class MachineMembers {
   async observe(prepared: ResolvedMembers): Promise<DatabaseObservation> {
     this.#prepared = prepared;
     const lease = await new FileLeaseStore(leaseFolder(this.#deps.state)).read();
-    const members = prepared.members.map((member) =>
-      this.#withPendingRestart(this.#member(member), prepared, lease),
+    const members = this.#gaps.withCause(
+      lease,
+      prepared.members.map((member) => this.#withPendingRestart(this.#member(member), prepared, lease)),
     );
     const { table } = this.#deps;
     const lacksMembers = (this.#startedWith(DATABASE_PROXY, prepared) ?? Infinity) < members.length;
@@ -100,6 +103,7 @@ export class MachineMembers {
         problem: members.some(({ role }) => role === 'primary') ? undefined : whyNoPrimary(lease, members),
       }),
       ...databaseOf(members),
+      ...this.#gaps.switchover(lease, members, Date.now()),
       ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),
       address: `${HOST}:${prepared.writePort}`,
       missing,
