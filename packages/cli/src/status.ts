@@ -28,7 +28,9 @@ export async function status(options: StatusOptions, context: CommandContext): P
   const found = await client.inspect();
   await show(found, view);
   const isHealthy = found.backup?.state !== 'failed' && !isDiffering(found.database.comparison);
-  const hasOutage = problemsOf(found).some(({ kind, effect }) => kind === 'hang' || effect !== undefined);
+  const hasOutage = problemsOf(found).some(
+    ({ kind, effect }) => kind === 'hang' || kind === 'lock' || effect !== undefined,
+  );
   return found.state === 'ready' && isHealthy && !hasOutage ? 0 : EXIT_FAILED;
 }
 

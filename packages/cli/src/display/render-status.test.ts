@@ -8,7 +8,7 @@ test('the status begins with the cause, folds long output, and only counts ackno
   assert.deepEqual(text.split('\n').slice(1, 9), [
     '  database: no primary has been elected yet',
     '    The database is down, so requests that need it fail.',
-    '    Act: bring back db-2. The database then continues by itself.',
+    '    Act: bring back db-2. The database then continues by itself. Check the host and the disk of each, and then its log: holdfast logs db-2',
     '    ↳ web-1: unready: /ready answers 500',
     '    ↳ db-2: node b does not answer',
     '    ↳ worker-1: dead: exit code 1',
