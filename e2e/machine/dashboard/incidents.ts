@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { parse, stringify } from 'yaml';
 import { inBucket } from '@holdfast/backup/testing/shop';
 import type { S3Server } from '@holdfast/backup/testing/s3-server';
+import { problemsOf, type AppStatus } from '@holdfast/engine/status';
 import { until } from '@holdfast/testing/until';
 import { openPage } from '@holdfast/testing/browser';
 import type { AppFolder, Result } from '@holdfast/machine/testing/app-folder';
@@ -113,7 +114,7 @@ const INCIDENTS: Readonly<Record<string, (visit: Visit) => Promise<void>>> = {
   'a failing backup is not called ready, and its command shows why': failingBackup,
   'maintenance is in the header': maintenance,
   'a canary is promoted and aborted from its card': steeredCanary,
-  'a switchover is not called a failover': switchover,
+  'a switchover is called neither an outage nor a failover': switchover,
   'an outage says what happened, and that waiting is not enough': outage,
 };
 
@@ -167,7 +168,7 @@ async function droppedIndex({ shop, page, t }: Visit): Promise<void> {
   await page.getByRole('link', { name: 'Show its plan' }).first().click();
   await page.locator('[data-plan=Plan]').getByText('full scan').waitFor();
   await page.locator('[data-plan^=Before]').getByText('index customer').waitFor();
-  assert.equal(await page.locator('[data-query] button').first().innerText(), LOOKUP);
+  assert.equal(await page.locator('[data-slower] .statement').first().innerText(), LOOKUP);
   await assertSound(page, 'its plan');
 }
 
@@ -177,12 +178,21 @@ async function blockedConnection({ shop, page }: Visit): Promise<void> {
   await sql('holder', 'BEGIN');
   await sql('holder', "UPDATE orders SET note = 'held' WHERE id = 7");
   const waiting = sql('waiter', "UPDATE orders SET note = 'waited' WHERE id = 7");
-  await show(page, 'Database');
+  await header(page, 'degraded');
+  const status = await run(shop, 'status');
+  assert.deepEqual([status.code, /holds up other statements/.test(status.stdout)], [1, true], status.stdout);
+  await page.locator('[data-problem=lock]').getByRole('link', { name: 'Show the connections' }).click();
   const id = (await page.locator('[data-role=blocking]').getAttribute('data-connection')) ?? '';
   await page.locator('[data-role=blocked]').getByText(`a row lock in orders, held by ${id}`).waitFor();
   await assertSound(page, 'a blocked connection');
   await confirm(page, `Kill ${id}`, /^Kill connection .* of .*web/);
   assert.match(await waiting, /"affectedRows":1/);
+  await header(page, 'ready');
+
+  const shell = run(shop, 'database', 'shell', '--read', '-e', 'SELECT SLEEP(600)');
+  const own = page.locator('[data-connection]', { has: page.getByText('shell', { exact: true }) });
+  await confirm(page, `Kill ${await own.getAttribute('data-connection')}`, /of shell$/);
+  await shell;
 }
 
 async function userLookup({ shop, page }: Visit): Promise<void> {
@@ -238,6 +248,8 @@ async function maintenance({ shop, page }: Visit): Promise<void> {
   await assertSound(page, 'maintenance');
   assert.equal((await run(shop, 'maintenance', 'off')).code, 0);
   await page.locator('.connection').getByText('maintenance').waitFor({ state: 'detached' });
+  for (const text of ['turned on', 'turned off'])
+    await page.locator('.events [data-kind=maintenance]', { hasText: text }).waitFor();
 }
 
 async function steeredCanary({ shop, page }: Visit): Promise<void> {
@@ -280,10 +292,27 @@ async function steeredCanary({ shop, page }: Visit): Promise<void> {
   await header(page, 'ready');
 }
 
-async function switchover({ page }: Visit): Promise<void> {
+async function switchover({ shop, page }: Visit): Promise<void> {
   await show(page, 'Database');
   await page.getByText('safe', { exact: true }).waitFor();
-  await confirm(page, 'Switch over', 'Switch over from');
+  // The page polls too rarely to see every state, so the status is sampled too.
+  let isSwitching = true;
+  const effects = new Set<string>();
+  const sampling = until('the switchover is over', WITHIN, async () => {
+    const { stdout } = await run(shop, 'status', '--json');
+    for (const { effect } of problemsOf(JSON.parse(stdout) as AppStatus))
+      if (effect !== undefined) effects.add(effect);
+    return !isSwitching;
+  });
+  await confirm(page, 'Switch over', 'Switch over from').finally(() => (isSwitching = false));
+  await sampling;
+  assert.deepEqual([...effects], []);
+  await page.getByRole('status').getByText('The switchover is complete.').waitFor();
+  await page.locator('.card:focus', { hasText: 'Servers' }).waitFor();
+  await show(page, 'Logs');
+  await page.getByLabel('Search the logs').fill('switchover');
+  await page.locator('.line', { hasText: 'in a switchover' }).first().waitFor();
+  await page.getByLabel('Search the logs').fill('');
   await show(page, 'Overview');
   await page.locator('.events [data-kind=switchover]').waitFor();
   assert.equal(await page.locator('.events :is([data-kind=failover], [data-kind=server-down])').count(), 0);
@@ -315,6 +344,9 @@ async function outage(visit: Visit): Promise<void> {
     const output = await runShown(visit, 'database-down');
     visit.t.diagnostic(output);
     assert.match(output, /does not respond/);
+    const advice = await page.locator('[data-problem=database-down] .advice').innerText();
+    const advised = /holdfast (logs .*)$/.exec(advice)?.[1] ?? assert.fail(advice);
+    assert.equal((await shop.folder.run(advised.split(' '))).code, 0);
   } finally {
     for (const id of others) await shop.signal(id, 'SIGCONT');
   }

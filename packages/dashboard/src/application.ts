@@ -113,16 +113,20 @@ export class Application {
     return { title, effects, command: `holdfast ${operation.command}${flagsOf(this.#options.target)}` };
   }
 
-  /** @param shown the title of the preview that the user has confirmed */
-  async act(action: Action, shown: string): Promise<void> {
+  /**
+   * @param shown the title of the preview that the user has confirmed
+   * @returns a sentence that says what has happened
+   */
+  async act(action: Action, shown: string): Promise<string> {
     const { client, target } = this.#options;
     const { title, operation } = await this.#propose(action);
     if (title !== shown)
-      throw new UserError('the application has changed since the preview, so nothing was done; try again');
+      throw new UserError('the application has changed since the preview, so nothing was done');
     target.notify(shown);
-    await operation.run(client, target);
+    const confirmation = await operation.run(client, target);
     this.#snapshot.forget();
     this.#top.forget();
+    return confirmation;
   }
 
   async #propose(action: Action): Promise<Proposal> {

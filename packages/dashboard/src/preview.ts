@@ -20,7 +20,15 @@ import type { App, Service } from '@holdfast/spec';
 import type { Action, Preview } from './view.ts';
 
 export interface Proposal extends Omit<Preview, 'command'> {
-  readonly operation: Operation;
+  /** Its result is the sentence that confirms it. */
+  readonly operation: Operation<string>;
+}
+
+function confirmed<Result>(
+  operation: Operation<Result>,
+  text: (result: Result) => string,
+): Operation<string> {
+  return { ...operation, run: async (client, target) => text(await operation.run(client, target)) };
 }
 
 /** @throws UserError when the action is not possible */
@@ -57,7 +65,7 @@ function ofScale(service: Service, from: number, to: number): Proposal {
       ...(to > from && stateful !== undefined ? [growing] : []),
       ...autoscalingOf(service),
     ],
-    operation: scaleOperation({ [name]: to }),
+    operation: confirmed(scaleOperation({ [name]: to }), () => `${name} is being scaled to ${to}.`),
   };
 }
 
@@ -73,7 +81,7 @@ function ofRestart(service: Service, count: number, loadsCode: boolean, status: 
   const replacement =
     loadsCode && rollout !== undefined && status.migrations.state !== 'held'
       ? `A canary will get users step by step, and replace ${instances} unless it is rolled back.`
-      : `${instances} will be replaced, one at a time.`;
+      : `${instances} will be replaced. Several may drain at once, while enough others are ready.`;
   return {
     title: `Restart ${name}`,
     effects: [
@@ -87,7 +95,7 @@ function ofRestart(service: Service, count: number, loadsCode: boolean, status: 
         ? [`${instances} will stop before any new one starts, so the service is unavailable meanwhile.`]
         : [replacement, sessionsOf(service)]),
     ],
-    operation: restartOperation(name),
+    operation: confirmed(restartOperation(name), () => `${name} is being restarted.`),
   };
 }
 
@@ -98,7 +106,10 @@ function ofCanary(
   rollout: RolloutStatus | undefined,
 ): Proposal {
   if (rollout?.preview === undefined) throw new UserError(`${name} has no canary now`);
-  const operation = canaryOperation(action, name);
+  const operation = confirmed(
+    canaryOperation(action, name),
+    () => `The canary of ${name} was ${action === 'abort' ? 'aborted' : 'promoted'}.`,
+  );
   if (action === 'abort')
     return {
       title: `Abort the canary of ${name}`,
@@ -127,11 +138,17 @@ function ofCanary(
   };
 }
 
+const KILL_OUTCOMES = {
+  ended: 'has ended',
+  'rolling-back': 'keeps its locks until its rollback is complete',
+  committing: 'keeps its locks until its commit is acknowledged',
+} as const;
+
 /** @throws UserError if the connection has finished its work meanwhile */
 export function proposeKill(id: string, { connections }: Top): Proposal {
   const found = connections.find((one) => one.id === id);
   if (found === undefined) throw new UserError(`connection ${id} has finished meanwhile`);
-  const { instance, owner, transaction, blocks } = found;
+  const { instance, owner, transaction, blocksInAll } = found;
   return {
     title: `Kill connection ${id} of ${instance ?? owner}`,
     effects: [
@@ -141,11 +158,11 @@ export function proposeKill(id: string, { connections }: Top): Proposal {
         : [
             `Its transaction is rolled back, which undoes ${counted(transaction.rowsChanged, 'changed row')}.`,
           ]),
-      ...(blocks.length === 0
+      ...(blocksInAll === 0
         ? []
-        : [`${counted(blocks.length, 'connection waits', 'connections wait')} for it.`]),
+        : [`${counted(blocksInAll, 'connection waits', 'connections wait')} for it.`]),
     ],
-    operation: killOperation(id),
+    operation: confirmed(killOperation(id), ({ outcome }) => `Connection ${id} ${KILL_OUTCOMES[outcome]}.`),
   };
 }
 
@@ -163,6 +180,6 @@ export function proposeSwitchover(primary: string, standby: string): Proposal {
       `Writes pause until ${standby} has every transaction, and then it becomes the primary.`,
       `Connections to ${primary} are closed, and it continues as a replica.`,
     ],
-    operation: switchoverOperation(),
+    operation: confirmed(switchoverOperation(), () => 'The switchover is complete.'),
   };
 }

@@ -1,17 +1,14 @@
 /** Prepares the ranking of statements for the page. Pure. */
 import { defined } from '@holdfast/base';
 import { changeText } from '@holdfast/client/database';
-import { changedQueries, type QueryRanking } from '@holdfast/sql-proxy/statistics';
-import type { Queries } from './view.ts';
+import { changedQueries, type QueryRanking, type RankedQuery } from '@holdfast/sql-proxy/statistics';
+import type { Queries, Query } from './view.ts';
 
-/** What a release has slowed down or added comes first, and then the rest by total time. */
 export function queriesView({ queries, ...totals }: QueryRanking): Queries {
-  const ordered = [...changedQueries(queries), ...queries.filter(({ change }) => change === undefined)];
-  return {
-    ...totals,
-    queries: ordered.map((query) => ({
-      ...query,
-      ...defined({ changeText: changeText(query) }),
-    })),
-  };
+  const described = (query: RankedQuery): Query => ({
+    ...query,
+    ...defined({ changeText: changeText(query) }),
+  });
+  const slower = changedQueries(queries).filter(({ change }) => change?.kind === 'slower');
+  return { ...totals, queries: queries.map(described), slower: slower.map(described) };
 }

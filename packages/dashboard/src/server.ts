@@ -90,8 +90,7 @@ function api(application: Application, allowsActions: boolean): Hono {
     .post('/actions/preview', async (c) => c.json(await application.preview(await body(c, action))))
     .post('/actions/run', async (c) => {
       const request = await body(c, z.object({ action, shown: z.string() }));
-      await application.act(request.action, request.shown);
-      return c.json({});
+      return c.json({ confirmation: await application.act(request.action, request.shown) });
     });
 }
 

@@ -36,6 +36,10 @@ export function detailsOf(
 }
 
 export function withFlags(problems: readonly Problem[], flags: string): Problem[] {
-  const pointed = (one: Symptom): Symptom => ({ ...one, reason: withTargetFlags(one.reason, flags) });
+  const pointed = (one: Symptom): Symptom => ({
+    ...one,
+    reason: withTargetFlags(one.reason, flags),
+    ...(one.advice !== undefined && { advice: withTargetFlags(one.advice, flags) }),
+  });
   return problems.map((problem) => ({ ...pointed(problem), symptoms: problem.symptoms.map(pointed) }));
 }

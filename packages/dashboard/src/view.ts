@@ -71,6 +71,8 @@ export interface Query extends RankedQuery {
 
 export interface Queries extends QueryRanking {
   readonly queries: readonly Query[];
+  /** Those that the last release has slowed down, with the likeliest cause first. */
+  readonly slower: readonly Query[];
 }
 
 export type Action =

@@ -11,7 +11,7 @@ import type {
 } from '@holdfast/engine/status';
 import { NO_LEASE } from '@holdfast/mariadb-ha/cluster';
 import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
-import type { ServerConnection } from '@holdfast/mariadb/activity';
+import type { ServerActivity, ServerConnection } from '@holdfast/mariadb/activity';
 import { appFromData } from '@holdfast/spec/parse';
 import type { RankedQuery } from '@holdfast/sql-proxy/statistics';
 import { serveDashboard, type Dashboard } from '../src/server.ts';
@@ -63,6 +63,13 @@ const CONNECTIONS: readonly ServerConnection[] = [
     statement: MARKUP_STATEMENT,
     waitsFor: { lock: 'a row lock in orders', holders: [7] },
   },
+  {
+    ...CONNECTION,
+    connection: 9,
+    state: 'Updating',
+    statement: 'DO ?',
+    waitsFor: { lock: 'a row lock in orders', holders: [8] },
+  },
 ];
 
 export class FakeApplication {
@@ -71,6 +78,7 @@ export class FakeApplication {
   failure: Error | undefined;
   readonly changes: unknown[] = [];
   readonly links: string[] = [];
+  connections: readonly ServerConnection[] = CONNECTIONS;
   polls = 0;
   hasOneSample = false;
   hasSlowerStatement = true;
@@ -175,10 +183,13 @@ export class FakeApplication {
 
   #activity(): ActivityAccess {
     this.activityPolls += 1;
-    const kill = (): Promise<never> => Promise.reject(new Error('there is no server'));
+    const kill: ServerActivity['kill'] = async () => {
+      this.connections = [];
+      return { owner: 'cart', outcome: 'ended' };
+    };
     return {
       servers: async () => [
-        { id: 'database-1', isPrimary: true, connections: async () => [...CONNECTIONS], kill },
+        { id: 'database-1', isPrimary: true, connections: async () => [...this.connections], kill },
       ],
       instances: async () => () => 'cart-1',
       queries: async () => ({

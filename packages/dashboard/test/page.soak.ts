@@ -80,16 +80,46 @@ test('the page keeps to what it knows, and to what was typed', async (t) => {
     assert.equal(fake.activityPolls, 0);
   });
 
-  await t.test('a slower statement comes first, and statements stay text', async () => {
+  await t.test(
+    'a slower statement is named above the ranking by time, and statements stay text',
+    async () => {
+      await show(page, 'Overview');
+      await page.getByRole('link', { name: 'Show its plan' }).click();
+      await page.locator('[data-plan^=Before]').waitFor();
+      assert.equal(await page.locator('[data-slower] .statement').innerText(), MARKUP_STATEMENT);
+      assert.equal(await page.locator('[data-query]').first().getAttribute('data-query'), 'fast');
+      assert.equal(await page.locator('main img').count(), 0);
+      await assertSound(page, 'statements');
+      await show(page, 'Database');
+      await page.locator('[data-role=blocked]').getByText(MARKUP_STATEMENT).waitFor();
+      assert.equal(await page.locator('main img').count(), 0);
+    },
+  );
+
+  await t.test('a kill is confirmed, and the focus stays in its card', async () => {
+    await page.locator('[data-connection="7"]').getByText('blocks 2 connections').waitFor();
+    await page.getByRole('button', { name: 'Kill 7' }).click();
+    await page.getByText('2 connections wait for it').waitFor();
+    await page.locator('dialog .primary').click();
+    await page.getByRole('status').getByText('Connection 7 has ended.').waitFor();
+    await page.locator('[data-connection="7"]').waitFor({ state: 'detached' });
+    await page.locator('.card:focus', { hasText: 'Blocked and long-running' }).waitFor();
+    await page.getByText(/^\d+ \w+ \d{4}, [\d:]{8}, 3 h.* ago$/).waitFor();
+    await assertSound(page, 'a confirmation');
+  });
+
+  await t.test('a preview that is out of date can be repeated', async () => {
     await show(page, 'Overview');
-    await page.getByRole('link', { name: 'Show its plan' }).click();
-    await page.locator('[data-plan^=Before]').waitFor();
-    assert.equal(await page.locator('[data-query] button').first().innerText(), MARKUP_STATEMENT);
-    assert.equal(await page.locator('main img').count(), 0);
-    await assertSound(page, 'statements');
-    await show(page, 'Database');
-    await page.locator('[data-role=blocked]').getByText(MARKUP_STATEMENT).waitFor();
-    assert.equal(await page.locator('main img').count(), 0);
+    await page.getByRole('button', { name: 'Scale cart' }).click();
+    await page.getByText('Scale cart from 3 to 4').waitFor();
+    const before = fake.status;
+    fake.status = { ...before, services: before.services.map((one) => ({ ...one, wanted: 2 })) };
+    await page.locator('dialog .primary').click();
+    await page.getByText('has changed since the preview').waitFor();
+    await page.getByRole('button', { name: 'Try again' }).click();
+    await page.getByText('Scale cart from 2 to 4').waitFor();
+    await page.keyboard.press('Escape');
+    fake.status = before;
   });
 
   await t.test('a search outlasts a change of view, and reaches older lines', async () => {

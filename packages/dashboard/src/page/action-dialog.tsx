@@ -16,7 +16,16 @@ const LABELS: Readonly<Record<Action['kind'], string>> = {
   kill: 'Kill',
 };
 
-export function ActionDialog({ first, onClose }: { first: Action; onClose: () => void }): VNode {
+interface DialogProps {
+  readonly first: Action;
+  /** It gets the sentence that says what the action has done. */
+  readonly onDone: (confirmation: string) => void;
+  readonly onClose: () => void;
+}
+
+export function ActionDialog({ first, onDone, onClose }: DialogProps): VNode {
+  const [opener] = useState(document.activeElement);
+  const [card] = useState(opener?.closest<HTMLElement>('section.card'));
   const dialog = useRef<HTMLDialogElement>(null);
   const [action, setAction] = useState(first);
   const [result, setResult] = useState<{ of: Action; preview?: Preview; error?: string }>();
@@ -43,13 +52,23 @@ export function ActionDialog({ first, onClose }: { first: Action; onClose: () =>
     event.preventDefault();
     if (preview === undefined) return;
     setResult(undefined);
-    request('actions/run', { action, shown: preview.title }).then(
-      () => dialog.current?.close(),
+    request<{ confirmation: string }>('actions/run', { action, shown: preview.title }).then(
+      // The dialog may have been closed while the action ran.
+      ({ confirmation }) =>
+        dialog.current?.open ? dialog.current.close(confirmation) : onDone(confirmation),
       (failure: unknown) => setResult({ of: action, error: messageOf(failure) }),
     );
   };
+  const closed = (): void => {
+    const confirmation = dialog.current?.returnValue ?? '';
+    // The browser returns the focus to the button, but most actions make that disappear at the next poll.
+    const removesButton = confirmation !== '' && action.kind !== 'scale' && action.kind !== 'restart';
+    if (removesButton || opener?.isConnected !== true) card?.focus({ preventScroll: true });
+    if (confirmation !== '') onDone(confirmation);
+    onClose();
+  };
   return (
-    <dialog ref={dialog} onClose={onClose} aria-labelledby="action-title">
+    <dialog ref={dialog} onClose={closed} aria-labelledby="action-title">
       <form onSubmit={run} noValidate>
         <h2 id="action-title">{preview?.title ?? LABELS[action.kind]}</h2>
         {action.kind === 'scale' && (
@@ -68,6 +87,11 @@ export function ActionDialog({ first, onClose }: { first: Action; onClose: () =>
           <button type="button" onClick={() => dialog.current?.close()}>
             Close
           </button>
+          {error !== undefined && (
+            <button type="button" onClick={() => setAction({ ...action })}>
+              Try again
+            </button>
+          )}
           <button ref={confirm} class="primary" disabled={preview === undefined}>
             {LABELS[action.kind]}
           </button>

@@ -54,8 +54,9 @@ function Connection({
   connection,
   propose,
 }: Pick<ViewProps, 'propose'> & { connection: TopConnection }): VNode {
-  const { id, owner, instance, state, statement, waitsFor, blocks, isInternal } = connection;
+  const { id, owner, instance, state, statement, waitsFor, blocks, blocksInAll, isInternal } = connection;
   const role = waitsFor === undefined ? (blocks.length > 0 ? 'blocking' : 'busy') : 'blocked';
+  const indirect = blocksInAll > blocks.length ? [`${blocksInAll - blocks.length} further back`] : [];
   return (
     <li data-connection={id} data-role={role}>
       <State state={role} />
@@ -68,7 +69,8 @@ function Connection({
             ? `Waits for ${waitsFor.lock}${waitsFor.holders.length > 0 ? `, held by ${listed(waitsFor.holders)}` : ''}`
             : state}
           <span class="dim"> · {duration(ageOf(connection))}</span>
-          {blocks.length > 0 && ` · blocks ${counted(blocks.length, 'connection')}: ${listed(blocks)}`}
+          {blocks.length > 0 &&
+            ` · blocks ${counted(blocksInAll, 'connection')}: ${listed([...blocks, ...indirect])}`}
         </p>
         {statement !== '' && <p class="mono statement">{statement}</p>}
       </div>

@@ -11,7 +11,7 @@ import {
   type ServiceStatus,
 } from '@holdfast/engine/status';
 import type { Snapshot } from '../view.ts';
-import { serverState, Shape, State, toneOf, wordOf } from './parts.tsx';
+import { databaseState, serverState, Shape, State, toneOf, wordOf } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';
 
 /** A service with more instances shows the ready ones as shapes without names. */
@@ -184,7 +184,7 @@ function Data({ snapshot: { status, problems } }: { snapshot: Snapshot }): VNode
         <Node
           id="database"
           name={primary?.id ?? 'database'}
-          state={isDown ? 'down' : database.state}
+          state={isDown ? 'down' : databaseState(database)}
           detail={detail}
         />
       )}

@@ -11,6 +11,7 @@ const SIGNS: Readonly<Record<TimelineEvent['kind'], string>> = {
   failover: 'M2 4h8L8 2M10 8H2l2 2',
   switchover: 'M2 4h8L8 2M10 8H2l2 2',
   'server-down': 'm3 3 6 6M9 3 3 9',
+  maintenance: 'M4 2.500v7M8 2.500v7',
   start: 'M4 2.500v7L9.500 6Z',
   migration: 'M2 3h8M2 6h8M2 9h5',
   'failed-migration': 'M2 3h8M2 6h3M2 9h3m2-3 3 3m0-3L7 9',

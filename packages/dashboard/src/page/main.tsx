@@ -47,10 +47,18 @@ function useView(): View {
   return VIEWS.find((view) => hashOf(view) === hash) ?? FIRST;
 }
 
+/** How long the result of an action is shown, in ms. */
+const CONFIRMATION_TIME = 15_000;
+
 function Page(): VNode {
   const view = useView();
   const { value: snapshot, error } = usePoll('snapshot', 1_000, () => request<Snapshot>('snapshot'));
   const [action, setAction] = useState<Action>();
+  const [confirmation, setConfirmation] = useState('');
+  useEffect(() => {
+    const timer = setTimeout(() => setConfirmation(''), CONFIRMATION_TIME);
+    return () => clearTimeout(timer);
+  }, [confirmation]);
   const name = snapshot?.status.name ?? 'Holdfast';
   useEffect(() => {
     document.title = `${view.name} · ${name}`;
@@ -79,7 +87,12 @@ function Page(): VNode {
             <view.Content snapshot={snapshot} propose={propose} />
           </>
         )}
-        {action && <ActionDialog first={action} onClose={() => setAction(undefined)} />}
+        {action && (
+          <ActionDialog first={action} onDone={setConfirmation} onClose={() => setAction(undefined)} />
+        )}
+        <p class="confirmation" role="status">
+          {confirmation}
+        </p>
       </main>
     </>
   );

@@ -1,5 +1,6 @@
 /** The small pieces that every view is made of. */
 import type { ComponentChildren, VNode } from 'preact';
+import type { Status } from '@holdfast/engine/status';
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad';
 
@@ -31,6 +32,10 @@ export const wordOf = (state: string): string => (state === 'leaving' ? 'drainin
 /** An unready database server serves nobody, unlike an unready instance, which keeps its users. */
 export const serverState = (state: string): string => (state === 'unready' ? 'down' : state);
 
+export function databaseState({ state, switchingTo }: Status['database']): string {
+  return switchingTo === undefined ? state : 'switching over';
+}
+
 /** Each tone has its own shape: a disc, an open ring, a triangle or a cross. */
 export function Shape({ state }: { state: string }): VNode {
   return <i class={`shape ${toneOf(state)}`} aria-hidden="true" />;
@@ -53,7 +58,7 @@ interface CardProps {
 
 export function Card({ title, aside, children }: CardProps): VNode {
   return (
-    <section class="card">
+    <section class="card" tabIndex={-1}>
       <header>
         <h2>{title}</h2>
         {aside}

@@ -68,6 +68,7 @@ function NextStep({ command, flags }: { command: string; flags: string }): VNode
           Open the log
         </a>
       )}
+      {command === 'database top' && <a href="#database">Show the connections</a>}
     </span>
   );
 }

@@ -1,11 +1,12 @@
 /** The database's servers, its failover readiness, the migrations, and what can be restored. */
 import type { VNode } from 'preact';
 import { siteFacts } from '@holdfast/backup/site';
-import { duration, firstLine } from '@holdfast/base/text';
+import { counted, duration, firstLine } from '@holdfast/base/text';
 import { comparisonCondition, type MemberStatus } from '@holdfast/engine/status';
 import type { ComparisonStatus, Difference, FailoverReadiness } from '@holdfast/mariadb-ha/status';
 import type { Snapshot } from '../../view.ts';
 import { Connections } from '../connections.tsx';
+import { dateAndTime } from '../format.ts';
 import { Bar, Card, Empty, Failure, serverState, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 import { hasOwnDatabase } from './queries.tsx';
@@ -43,8 +44,10 @@ function isDown({ problems, failover }: Snapshot): boolean {
 }
 
 function Readiness({ snapshot, failover }: { snapshot: Snapshot; failover: FailoverReadiness }): VNode {
-  const readiness = snapshot.status.database.topology !== 'external' && (
-    <State state={failover.isSafe ? 'safe' : 'at risk'} />
+  const { topology, switchingTo } = snapshot.status.database;
+  const safety = failover.isSafe ? 'safe' : 'at risk';
+  const readiness = topology !== 'external' && (
+    <State state={switchingTo === undefined ? safety : 'switching over'} />
   );
   return (
     <Card
@@ -121,7 +124,7 @@ function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
       {state === 'none' && <p class="lead">The application has no migrations.</p>}
       {total > 0 && (
         <p class="lead progress">
-          <Bar share={applied / total} /> {applied} of {total} files applied
+          <Bar share={applied / total} /> {applied} of {counted(total, 'file')} applied
         </p>
       )}
       {progress && <p class="inset">{progress.reason}</p>}
@@ -170,13 +173,14 @@ function Restorable({ snapshot: { status, at: now, restore, flags } }: { snapsho
     return <Empty title="Nothing can be restored yet">{backup.progress}</Empty>;
   const place = (at: number): string =>
     `${Math.max(0, Math.min(100, (100 * (at - from)) / Math.max(1, now - from)))}%`;
-  const ago = (at: number | undefined): string =>
-    at === undefined ? 'never' : `${duration(Math.max(0, now - at))} ago`;
+  const ago = (at: number): string => `${duration(Math.max(0, now - at))} ago`;
+  const when = (at: number | undefined): string =>
+    at === undefined ? 'never' : `${dateAndTime(at)}, ${ago(at)}`;
   const facts = {
     'Oldest point': ago(from),
     'Newest point': ago(until),
-    '◆ Last base backup': ago(lastBase),
-    'Last verified restore': ago(verified),
+    '◆ Last base backup': when(lastBase),
+    'Last verified restore': when(verified),
     ...(gap === undefined ? {} : { Gap: gap }),
   };
   return (
@@ -234,7 +238,8 @@ function Comparison({ comparison, now }: { comparison: ComparisonStatus; now: nu
       <p class="lead">{comparisonCondition(comparison).message}</p>
       {progress && progress.total > 0 && (
         <p class="lead progress">
-          <Bar share={progress.done / progress.total} /> {progress.done} of {progress.total} tables compared
+          <Bar share={progress.done / progress.total} /> {progress.done} of {counted(progress.total, 'table')}{' '}
+          compared
         </p>
       )}
       {differences.length > 0 && <Differences differences={differences} />}

@@ -1,5 +1,6 @@
-/** The statements by their total time, after those that the last release has slowed down or added. */
+/** The statements by their total time, and those that the last release has slowed down. */
 import { Fragment, type VNode } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import { counted, duration } from '@holdfast/base/text';
 import type { Performance } from '@holdfast/sql-proxy/statistics';
 import type { Queries, Query, Snapshot } from '../../view.ts';
@@ -31,6 +32,7 @@ export function QueriesView({ snapshot }: ViewProps): VNode {
 
 function Ranking({ snapshot }: { snapshot: Snapshot }): VNode {
   const [service, setService] = useKept('query-service');
+  const [open, setOpen] = useKept('query');
   const { value, error } = usePoll('queries', 5_000, () => request<Queries>('queries'));
   const all = value?.queries ?? [];
   const names = [
@@ -40,30 +42,48 @@ function Ranking({ snapshot }: { snapshot: Snapshot }): VNode {
   const choice = (
     <Choice label="Service" all="All services" options={names} value={service} onChange={setService} />
   );
+  const choose = (query: Query): void => {
+    setOpen(rowOf(query));
+    setService('');
+  };
   return (
-    <Card title="Statements by total time" aside={choice}>
-      <Failure error={error} />
-      {value === undefined && error === undefined && <Loading />}
-      {value && queries.length === 0 && (
-        <Empty title="No statement has been recorded yet">
-          They appear a few seconds after they have run.
-        </Empty>
-      )}
-      {value && queries.length > 0 && (
-        <>
-          <p class="inset dim">
-            {counted(value.statements, 'statement')} of all services took {duration(value.time)} since{' '}
-            {clock(value.from)}. Choose one to see its plan.
-          </p>
-          <Table queries={queries} />
-        </>
-      )}
-    </Card>
+    <>
+      <SlowerList slower={value?.slower ?? []} onChoose={choose} />
+      <Card title="Statements by total time" aside={choice}>
+        <Failure error={error} />
+        {value === undefined && error === undefined && <Loading />}
+        {value && queries.length === 0 && (
+          <Empty title="No statement has been recorded yet">
+            They appear a few seconds after they have run.
+          </Empty>
+        )}
+        {value && queries.length > 0 && (
+          <>
+            <p class="inset dim">
+              {counted(value.statements, 'statement')} of all services took {duration(value.time)} since{' '}
+              {clock(value.from)}. Choose one to see its plan.
+            </p>
+            <Table queries={queries} open={open} setOpen={setOpen} />
+          </>
+        )}
+      </Card>
+    </>
   );
 }
 
-function Table({ queries }: { queries: readonly Query[] }): VNode {
-  const [open, setOpen] = useKept('query');
+interface TableProps {
+  readonly queries: readonly Query[];
+  /** The row whose plan is shown. */
+  readonly open: string;
+  readonly setOpen: (row: string) => void;
+}
+
+function Table({ queries, open, setOpen }: TableProps): VNode {
+  const plans = useRef<HTMLTableRowElement>(null);
+  // A statement that a link has chosen may be far down.
+  useEffect(() => {
+    plans.current?.scrollIntoView({ block: 'nearest' });
+  }, [open]);
   return (
     <table class="queries">
       <thead>
@@ -104,7 +124,7 @@ function Table({ queries }: { queries: readonly Query[] }): VNode {
                 <td class="end optional">{rows(query)}</td>
               </tr>
               {open === row && (
-                <tr class="plans">
+                <tr class="plans" ref={plans}>
                   <td colSpan={5}>
                     <Plan title="Plan" of={change?.kind === 'slower' ? change.after : query} />
                     {change?.kind === 'slower' && <Plan title="Before the release" of={change.before} />}
@@ -129,7 +149,7 @@ function Plan({ title, of }: { title: string; of: Performance }): VNode {
   const facts = [
     counted(count, 'execution'),
     `median ${ms(p50)}`,
-    rowsExamined !== undefined && `${rows(of)} rows examined`,
+    rowsExamined !== undefined && `${rows(of)} ${rowsExamined === 1 ? 'row' : 'rows'} examined`,
   ];
   return (
     <div class="plan" data-plan={title}>
@@ -153,14 +173,23 @@ function Plan({ title, of }: { title: string; of: Performance }): VNode {
 }
 
 /** The overview's way to the statements that a release has slowed down. */
-export function SlowerStatements(): VNode | null {
+export function SlowerStatements(): VNode {
   const { value } = usePoll('queries', 5_000, () => request<Queries>('queries'));
-  const slower = value?.queries.filter(({ change }) => change?.kind === 'slower') ?? [];
-  if (slower.length === 0) return null;
   const choose = (query: Query): void => {
     keep('query', rowOf(query));
     keep('query-service', '');
   };
+  return <SlowerList slower={value?.slower ?? []} onChoose={choose} />;
+}
+
+function SlowerList({
+  slower,
+  onChoose,
+}: {
+  slower: readonly Query[];
+  onChoose: (query: Query) => void;
+}): VNode | null {
+  if (slower.length === 0) return null;
   return (
     <Card title={`${counted(slower.length, 'statement is', 'statements are')} slower since the last release`}>
       <ul class="problems rows">
@@ -172,7 +201,7 @@ export function SlowerStatements(): VNode | null {
               <p class="mono statement">{query.statement}</p>
               <ChangeText query={query} />
             </div>
-            <a href="#queries" onClick={() => choose(query)}>
+            <a href="#queries" onClick={() => onChoose(query)}>
               Show its plan
             </a>
           </li>
