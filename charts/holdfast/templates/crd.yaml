@@ -2515,6 +2515,9 @@ spec:
                       type: integer
                       format: int64
                       description: When that failover happened, in ms since the epoch.
+                    switchingTo:
+                      type: string
+                      description: "During a switchover: the server that becomes the primary."
                     commitsAlone:
                       type: boolean
                       description: It is set if writes do not wait for a replica.
