@@ -13,6 +13,11 @@ export interface Page {
 }
 
 const PAGE = 'packages/dashboard/src/page';
+/** Later rules override earlier ones. */
+const STYLES = [
+  'node_modules/uplot/dist/uPlot.min.css',
+  ...['frame', 'parts', 'views', 'narrow'].map((name) => `${PAGE}/styles/${name}.css`),
+];
 
 export async function bundlePage(): Promise<Page> {
   const { output } = await build({
@@ -31,7 +36,7 @@ export async function bundlePage(): Promise<Page> {
   const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
   const assets = {
     'main.js': code,
-    'style.css': read('node_modules/uplot/dist/uPlot.min.css') + read(`${PAGE}/style.css`),
+    'style.css': STYLES.map(read).join('\n'),
     'index.html': read(`${PAGE}/index.html`),
     'icon.svg': read(`${PAGE}/icon.svg`),
   };
