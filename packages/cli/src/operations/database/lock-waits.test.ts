@@ -12,7 +12,7 @@ const IDLE = {
   blocksInAll: 0,
 };
 
-function waitFor(holder: Pick<TopConnection, 'owner' | 'isInternal'>): string {
+function waitFor(holder: Pick<TopConnection, 'owner' | 'isInternal'> & { statement?: string }): string {
   const waitsFor = { lock: 'a write or a table lock', holders: ['1'] };
   const connections = [
     { ...IDLE, id: '1', connection: 1, ...holder },
@@ -25,6 +25,10 @@ test('a wait for a lock says whether to act', () => {
   assert.match(
     waitFor({ owner: 'backup', isInternal: true }),
     /^The backup waits for a base backup or a server's clone \(connection 1\)\. You need not act/,
+  );
+  assert.match(
+    waitFor({ owner: 'migrator', isInternal: false, statement: 'DROP TABLE t' }),
+    /a migration.* You need not act/,
   );
   assert.match(waitFor({ owner: 'holdfast', isInternal: true }), /Holdfast's own work.* You need not act/);
   assert.match(

@@ -27,9 +27,10 @@ export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
   });
 }
 
-function adviceOf({ id, isInternal, detached }: TopConnection, flags: string): string {
+function adviceOf(holder: TopConnection, flags: string): string {
+  const { id, detached } = holder;
   if (detached !== undefined) return `See: holdfast database top${flags}`;
-  if (isInternal)
+  if (ownWorkOf(holder) !== undefined)
     return `You need not act: it continues when that is done. If that takes minutes, see: holdfast database top${flags}`;
   return `It continues when that connection releases the lock. To end it: holdfast database kill ${id}${flags}`;
 }
@@ -40,10 +41,16 @@ const OWN_WORK: Readonly<Partial<Record<string, string>>> = {
   replication: 'replication',
 };
 
+/** Describes a holder that Holdfast runs and that ends by itself. */
+function ownWorkOf({ owner, isInternal, statement }: TopConnection): string | undefined {
+  if (owner === 'migrator' && statement !== '') return 'a migration';
+  return isInternal ? OWN_WORK[owner] : undefined;
+}
+
 function holderText(holder: TopConnection, lock: string): string {
   const { id, owner, instance = owner, state, statement } = holder;
   if (holder.detached !== undefined) return `a ${state}, which has ${lock}`;
-  const own = holder.isInternal ? OWN_WORK[owner] : undefined;
+  const own = ownWorkOf(holder);
   if (own !== undefined) return `${own} (connection ${id})`;
   return `connection ${id} of ${instance}, which has ${lock} (${statement === '' ? state : 'running'} for ${duration(ageOf(holder))})`;
 }
