@@ -1,4 +1,5 @@
 /** Incidents in the dashboard, on a machine with replication. */
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import { S3Server } from '@holdfast/backup/testing/s3-server';
@@ -17,7 +18,9 @@ test('incidents on a machine are handled from the dashboard', async (t) => {
     router: { port: 0 },
   });
   await using folder = await AppFolder.create(file, { files: FILES, env: s3.env });
-  await folder.must('up', '--detach');
+  // Two clones, the first backup and the migration take turns, which on a busy machine takes longer than a command's usual limit.
+  const { code, stderr } = await folder.run(['up', '--detach'], 240_000);
+  assert.equal(code, 0, stderr);
   await goThroughIncidents(t, {
     folder,
     url: (await folder.status()).url ?? '',
