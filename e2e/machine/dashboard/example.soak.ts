@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { problemsOf } from '@holdfast/engine/status';
 import { until } from '@holdfast/testing/until';
 import { openPage } from '@holdfast/testing/browser';
 import { killPrimary } from '../example/example-folder.ts';
@@ -111,7 +112,12 @@ test('the dashboard shows and changes the running example', async (t) => {
     const dialog = page.getByRole('dialog');
     const title = await dialog.getByText('Switch over from').innerText();
     await dialog.getByRole('button', { name: 'Switch over' }).click();
-    await page.locator(`[data-member=${title.split(' ').at(-1)}][data-role=primary]`).waitFor();
+    const effects = new Set<string>();
+    await until('the standby is the primary', 60_000, async () => {
+      for (const { effect } of problemsOf(await app.status())) if (effect !== undefined) effects.add(effect);
+      return (await page.locator(`[data-member=${title.split(' ').at(-1)}][data-role=primary]`).count()) > 0;
+    });
+    assert.deepEqual([...effects], [], 'neither the database nor the ledger has an outage');
     await dialog.waitFor({ state: 'detached' });
   });
 

@@ -85,5 +85,10 @@ export {
   type ReleaseStep,
   type ReplicaSiteRole,
 } from '../src/release/state.ts';
-export { hasServingPrimary, switchoverOf, type PrimaryGap } from '../src/platform/primary-gap.ts';
+export {
+  hasServingPrimary,
+  ledgerProblem,
+  switchoverOf,
+  type PrimaryGap,
+} from '../src/platform/primary-gap.ts';
 export { primaryGapOf } from '../src/controller/health-conditions.ts';

@@ -53,3 +53,14 @@ function successorOf(lease: DatabaseLease, members: readonly DatabaseMember[]): 
   // The members report their roles a moment after the lease has changed.
   return wanted ?? (members.every((one) => one.state === 'ready') ? primary.id : undefined);
 }
+
+/** The ledger's problem for a moment after it has lost its connection, as it does in every switchover. */
+export const LEDGER_RECONNECTS = 'it is reconnecting to the database';
+
+/**
+ * Returns the problem of a ledger that responds, but is not ready.
+ * @param unreadyFor the ms since it was last ready
+ */
+export function ledgerProblem(reported: string | undefined, unreadyFor: number): string | undefined {
+  return unreadyFor <= LONGEST_SWITCHOVER ? LEDGER_RECONNECTS : reported;
+}

@@ -12,6 +12,7 @@ import {
   service,
   TABLE_WARNINGS,
 } from '../../../test/statuses.ts';
+import { ledgerProblem } from '../../platform/primary-gap.ts';
 import type { AppStatus } from '../control.ts';
 import { problemsOf } from './find-problems.ts';
 
@@ -80,6 +81,12 @@ test('a switchover is no outage', () => {
   assert.deepEqual(outline({ database, waiting: [{ part: 'database', reason: problem }] }), [
     'waiting database',
   ]);
+});
+
+test('a ledger that reconnects after a switchover is no outage, unless that lasts', () => {
+  const after = (ms: number): string[] =>
+    outline({ ledger: { state: 'unready', problem: ledgerProblem('Connection lost', ms) ?? '' } });
+  assert.deepEqual([after(500), after(60_000)], [['waiting ledger'], ['failing ledger']]);
 });
 
 test('statements that wait for a lock are a failure that leads to the blocker, with one server or several', () => {

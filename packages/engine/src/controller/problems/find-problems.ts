@@ -6,6 +6,7 @@ import { hasExpiryWarning } from '@holdfast/router/certificates';
 import { jobId } from '@holdfast/spec/jobs';
 import { isFailedState } from '../../platform/components.ts';
 import type { JobStatus } from '../../platform/job-status.ts';
+import { LEDGER_RECONNECTS } from '../../platform/primary-gap.ts';
 import type {
   InstanceStatus,
   MemberStatus,
@@ -147,7 +148,8 @@ function ofComponent(name: keyof typeof EFFECTS, status: AppStatus): Symptom[] {
   const kind = `${name}-down` as const;
   if (state === 'unknown') return problem(kind, name, text, { severity: 'warning' });
   const reason = text ?? stateText(state);
-  if (name === 'database' && status.database.switchingTo !== undefined && !isFailedState(state))
+  const isPaused = status.database.switchingTo !== undefined || text === LEDGER_RECONNECTS;
+  if (name !== 'router' && isPaused && !isFailedState(state))
     return problem(kind, name, reason, { severity: 'waiting' });
   if (isFailedState(state) || !isExpected(name, status))
     return problem(kind, name, reason, { effect: EFFECTS[name] });

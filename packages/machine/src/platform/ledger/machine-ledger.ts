@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { globalAgent } from 'node:http';
 import { defined, shortDigest } from '@holdfast/base';
 import { ownBuild, ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
-import { ResolvedAppOutdated, type Observation } from '@holdfast/engine/platform';
+import { ledgerProblem, ResolvedAppOutdated, type Observation } from '@holdfast/engine/platform';
 import { restingPause, ServerWatch } from '@holdfast/mariadb-ha/server';
 import { serverState, type ServerState } from '@holdfast/mariadb-ha/status';
 import { sendMessage } from '@holdfast/sessions/protocol';
@@ -26,6 +26,7 @@ export class MachineLedger {
   #watched: string | undefined;
   /** Whether the ledger has halted because a log was altered. Only the user can resolve that. */
   #isHalted = false;
+  #lastReady = -Infinity;
 
   constructor(deps: SupervisorDependencies, onChange: () => void) {
     this.#deps = deps;
@@ -110,6 +111,7 @@ export class MachineLedger {
     if (this.#watched !== mark) {
       this.#watched = mark;
       this.#isHalted = false;
+      this.#lastReady = -Infinity;
       this.#watch?.reset();
     }
     this.#watch ??= new ServerWatch(
@@ -133,7 +135,11 @@ export class MachineLedger {
       });
       const { state, problem } = JSON.parse(response.text) as { state: string; problem?: string };
       this.#isHalted = state === 'halted';
-      if (response.status !== 200) return { state: 'unready', ...defined({ problem }) };
+      if (response.status !== 200) {
+        const reason = this.#isHalted ? problem : ledgerProblem(problem, performance.now() - this.#lastReady);
+        return { state: 'unready', ...defined({ problem: reason }) };
+      }
+      this.#lastReady = performance.now();
       if (record?.readyAt === undefined) await this.#deps.table.update(LEDGER, { readyAt: Date.now() });
       return { state: 'ready' };
     } catch {
