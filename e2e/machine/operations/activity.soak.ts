@@ -109,7 +109,7 @@ soak('a backup names the connection that it waits for, and the statistics can be
   const backup = app.start(['backup', 'now']);
   await until(
     () => backup.output(),
-    () => backup.output().includes(`The backup waits for connection ${holder.threadId} of web`),
+    () => backup.output().includes(`A backup or clone waits for connection ${holder.threadId} of web`),
   );
   await app.must('database', 'kill', String(holder.threadId));
   assert.equal((await backup.result).code, 0);

@@ -225,7 +225,7 @@ require('node:http').createServer(({ url }, response) => {
 
 test('a release whose pages do not get their script fails', async () => {
   await using app = await AppFolder.create(
-    'name: shop\ntesting: true\nservices: { web: { run: node page.cjs } }\n',
+    'name: shop\ntesting: true\nservices: { web: { run: node page.cjs, health: { ready: / } } }\n',
     {
       files: { 'page.cjs': BUILT_PAGE, build: '/app-1.js start()' },
     },

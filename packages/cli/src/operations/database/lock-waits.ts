@@ -8,7 +8,8 @@ export interface LockWait {
   readonly text: string;
 }
 
-const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'The backup' };
+/** The server cannot tell a base backup from the clone of a new replica. */
+const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'A backup or clone' };
 
 /** Names the connections that hold up a migration or a backup. @param flags point its advice at a cluster */
 export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
@@ -36,7 +37,7 @@ function adviceOf(holder: TopConnection, flags: string): string {
 }
 
 const OWN_WORK: Readonly<Partial<Record<string, string>>> = {
-  backup: "a base backup or a server's clone",
+  backup: 'a running backup or clone',
   holdfast: "Holdfast's own work on the database",
   replication: 'replication',
 };
