@@ -86,3 +86,10 @@ export {
   type ReplicaSiteRole,
 } from '../src/release/state.ts';
 export { routedInstances, routedVersions } from '../src/platform/routed-instances.ts';
+export {
+  hasServingPrimary,
+  ledgerProblem,
+  switchoverOf,
+  type PrimaryGap,
+} from '../src/platform/primary-gap.ts';
+export { primaryGapOf } from '../src/controller/health-conditions.ts';

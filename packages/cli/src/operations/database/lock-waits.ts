@@ -8,7 +8,8 @@ export interface LockWait {
   readonly text: string;
 }
 
-const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'The backup' };
+/** The server cannot tell a base backup from the clone of a new replica. */
+const WAITERS: Readonly<Record<string, string>> = { migrator: 'A migration', backup: 'A backup or clone' };
 
 /** Names the connections that hold up a migration or a backup. @param flags point its advice at a cluster */
 export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
@@ -20,18 +21,38 @@ export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
     const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
     if (holder === undefined) return [];
     const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
-    const kill = holder.isInternal ? '' : ` To end it: holdfast database kill ${holder.id}${flags}`;
-    const advice = holder.detached === undefined ? kill : ` See: holdfast database top${flags}`;
     return {
       key: `${owner} ${holder.id}`,
-      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}.${advice}`,
+      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}. ${adviceOf(holder, flags)}`,
     };
   });
+}
+
+function adviceOf(holder: TopConnection, flags: string): string {
+  const { id, detached } = holder;
+  if (detached !== undefined) return `See: holdfast database top${flags}`;
+  if (ownWorkOf(holder) !== undefined)
+    return `You need not act: it continues when that is done. If that takes minutes, see: holdfast database top${flags}`;
+  return `It continues when that connection releases the lock. To end it: holdfast database kill ${id}${flags}`;
+}
+
+const OWN_WORK: Readonly<Partial<Record<string, string>>> = {
+  backup: 'a running backup or clone',
+  holdfast: "Holdfast's own work on the database",
+  replication: 'replication',
+};
+
+/** Describes a holder that Holdfast runs and that ends by itself. */
+function ownWorkOf({ owner, isInternal, statement }: TopConnection): string | undefined {
+  if (owner === 'migrator' && statement !== '') return 'a migration';
+  return isInternal ? OWN_WORK[owner] : undefined;
 }
 
 function holderText(holder: TopConnection, lock: string): string {
   const { id, owner, instance = owner, state, statement } = holder;
   if (holder.detached !== undefined) return `a ${state}, which has ${lock}`;
+  const own = ownWorkOf(holder);
+  if (own !== undefined) return `${own} (connection ${id})`;
   return `connection ${id} of ${instance}, which has ${lock} (${statement === '' ? state : 'running'} for ${duration(ageOf(holder))})`;
 }
 
