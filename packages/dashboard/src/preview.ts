@@ -167,7 +167,8 @@ export function proposeKill(id: string, { connections }: Top): Proposal {
 }
 
 function sessionsOf({ stateful }: Service): string {
-  if (stateful === undefined) return 'Requests in progress may finish first.';
+  if (stateful === undefined || stateful.affinity === 'preferred')
+    return 'Requests in progress may finish first.';
   return stateful.handoff
     ? 'Sessions are handed off, so users stay logged in.'
     : `A draining instance keeps its users for up to ${duration(stateful.drain)}. Sessions that are still in use then are lost.`;

@@ -50,7 +50,7 @@ export const HAS_OLD_USERS =
 /** An App on a cluster is ready while its old pods drain, but its version does not serve everybody yet. */
 export function untilOldUsersLeave(status: AppStatus): AppStatus {
   const waits = status.services
-    .filter(({ stateful }) => stateful)
+    .filter(({ stateful, sharesSessions }) => stateful && sharesSessions !== true)
     .filter(({ instances }) =>
       instances.some(
         ({ state, outdated, pinned }) => state === 'leaving' && outdated === true && pinned !== 0,

@@ -167,6 +167,7 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
   return {
     name,
     stateful: service?.stateful !== undefined,
+    ...(service?.stateful?.affinity === 'preferred' && { sharesSessions: true }),
     ...wantedOf(service, desired),
     ready: instances.filter((instance) => instance.state === 'ready').length,
     ...(table === undefined

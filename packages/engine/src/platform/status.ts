@@ -71,6 +71,10 @@ const service = z
   .object({
     name: text('The name of the service.'),
     stateful: z.boolean().describe("Whether it keeps its users' sessions in memory."),
+    sharesSessions: z
+      .boolean()
+      .optional()
+      .describe('Whether its affinity is only preferred, so that no session ends with an instance.'),
     wanted: integer('The desired number of instances.'),
     ready: integer('The number of ready instances.'),
     held: text('Why this worker has no instances.').exactOptional(),

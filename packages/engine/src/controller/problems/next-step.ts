@@ -41,8 +41,12 @@ function adviceOf({ kind, part, scope }: Symptom, status: Status): string | unde
     return isFailedState(status[part]?.state) ? KEEPS_FAILING : 'Wait: Holdfast starts it again.';
   const instances = status.services.find(({ name }) => name === scope)?.instances;
   if (instances === undefined) return undefined;
-  if (instances.some(({ state, failed }) => !failed && ['starting', 'dead'].includes(state)))
-    return 'Wait: an instance is being started.';
+  const starting = instances.find(({ state, failed }) => !failed && ['starting', 'dead'].includes(state));
+  const unready = instances.filter(({ state }) => state === 'unready').map(({ id }) => id);
+  if (starting !== undefined)
+    return unready.length === 0
+      ? `Wait: ${starting.id} is starting.`
+      : `Wait: ${starting.id} is starting. That does not fix the failing health check of ${listed(unready)}.`;
   return instances.some(({ failed }) => failed)
     ? 'Act: its instances keep failing. Fix the cause, and release again.'
     : 'Act: its instances run, but fail their health check.';

@@ -15,6 +15,7 @@ interface ReportedInstance {
 export interface ReportedService {
   readonly name: string;
   readonly stateful: boolean;
+  readonly sharesSessions?: boolean | undefined;
   /** Present for a service with handoff, whose losses are reported when the owner table is published. */
   readonly copies?: object;
   readonly instances: readonly ReportedInstance[];
@@ -22,19 +23,21 @@ export interface ReportedService {
 
 /** Reports each instance that had users and stopped without a drain. */
 export function sessionLosses(before: readonly ReportedService[], now: readonly ReportedService[]): Change[] {
-  return before.flatMap(({ name, stateful, copies, instances }) => {
+  return before.flatMap(({ name, stateful, sharesSessions, copies, instances }) => {
     const service = now.find((one) => one.name === name);
-    if (!stateful || copies !== undefined || service === undefined) return [];
+    if (!stateful || sharesSessions === true || copies !== undefined || service === undefined) return [];
     return instances.filter(hasUsers).flatMap(({ id, incarnation, share = 0 }): Change[] => {
       const next = service.instances.find((one) => one.id === id);
       if (next?.incarnation === incarnation && next.state !== 'dead' && next.state !== 'starting') return [];
       const why = next?.problem === undefined ? '' : ` (${next.problem})`;
-      const text = `the sessions of ${Math.round(share * 100)} % of the users are lost: ${id} has stopped without a drain${why}`;
+      const whose = share > 0 ? `of ${Math.round(share * 100)} % of the users` : 'of its remaining users';
+      const text = `the sessions ${whose} are lost: ${id} has stopped without a drain${why}`;
       return [{ kind: 'session-loss', part: name, text }];
     });
   });
 }
 
+/** An unready instance has no share of the new users, but keeps its sticky ones. */
 function hasUsers({ state, share = 0 }: ReportedInstance): boolean {
-  return share > 0 && (state === 'ready' || state === 'unready');
+  return state === 'unready' || (state === 'ready' && share > 0);
 }
