@@ -46,6 +46,7 @@ function routerSpec(
     ...defined({ accessLog: structure.accessLog, replica: structure.replica }),
     ...defined({ maxHeaderSize: structure.maxHeaderSize, retryReads: structure.retryReads }),
     ...defined({ maintenance: structure.maintenance, unavailablePage: structure.unavailablePage }),
+    ...defined({ closed: structure.closed }),
     ownNames: routerNames(settings.app, settings.namespace),
     sockets: {
       runtime: runtimeSocket(settings),

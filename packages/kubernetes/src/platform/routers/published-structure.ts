@@ -47,6 +47,7 @@ const publishedStructure = z.object({
   maintenance: z
     .object({ page: z.string(), retryAfter: z.int(), allow: z.array(name).readonly(), token: name })
     .optional(),
+  closed: z.object({ services: z.array(name).readonly(), page: z.string() }).optional(),
   unavailablePage: z.string().optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),

@@ -37,6 +37,7 @@ import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
 import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-sync.ts';
 import { canaryServerLines, versionLines } from './canary-lines.ts';
 import { latencyLines } from './latency-lines.ts';
+import { closedLines } from './maintenance-lines.ts';
 
 /** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';
@@ -58,7 +59,7 @@ export function stickTableKey(user: string): string {
 /** The server that forwards to the next worker. No instance can have this name. */
 export const NEXT_WORKER = 'holdfast_next';
 /** No instance can have this id. */
-const NEXT_ID = 2_147_483_647;
+export const NEXT_ID = 2_147_483_647;
 /**
  * A stopping worker still serves one last request on each keep-alive connection. It empties its stick table after
  * syncing it to the next worker, and gets no more updates about tables, instances or released users. So it forwards
@@ -85,6 +86,7 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     '  balance roundrobin',
     ...(backend.hasTcpCheck === true ? [] : httpCheckLines(service, backend.readyPath)),
     ...checkTimeout(backend),
+    ...closedLines(service, spec),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
     ...retryLines(backend, spec),
     ...latencyLines(backend),

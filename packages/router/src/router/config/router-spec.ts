@@ -29,6 +29,8 @@ export interface RouterSpec {
   readonly replica?: { readonly forwardTo?: string | undefined };
   /** Every request gets the page, except those of the team. */
   readonly maintenance?: MaintenanceSpec;
+  /** The services that a release replaces without overlap. Their requests wait for the next worker, or get the page. */
+  readonly closed?: ClosedServices;
   /** The HTML of the 503 that a request gets when no instance can take it. The default is a line of text. */
   readonly unavailablePage?: string;
   /** The paths of the Unix sockets, each at most 100 bytes long. */
@@ -56,6 +58,11 @@ export interface MaintenanceSpec {
   readonly allow: readonly string[];
   /** The secret of the bypass link and of its cookie. */
   readonly token: string;
+}
+
+export interface ClosedServices {
+  readonly services: readonly string[];
+  readonly page: string;
 }
 
 export interface TlsSpec {
