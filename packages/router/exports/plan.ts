@@ -2,5 +2,13 @@
 export { RouterChanges, type RouterChange, type RouterStructure } from '../src/router/router-changes.ts';
 export { hasSameAddress, planServers, type DesiredBackendServer } from '../src/router/router-plan.ts';
 export { NOTHING_NOTICED, reportChanges, type RouterReport } from '../src/router/router-report.ts';
-export { versionCounters, type VersionCounters } from '../src/router/runtime/counters-schema.ts';
+export {
+  addCounts,
+  NO_RESPONSES,
+  trafficTotals,
+  versionCounters,
+  type ResponseCounts,
+  type TrafficTotals,
+  type VersionCounters,
+} from '../src/router/runtime/counters-schema.ts';
 export { decodeStoredText, decodeTableText, HISTORY_KEY, TABLE_KEY } from '../src/handoff/table-text.ts';

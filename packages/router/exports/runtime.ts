@@ -9,9 +9,6 @@ export { MaintenanceDrain, type DrainProgress } from '../src/router/runtime/main
 export { routerMetrics } from '../src/router/runtime/router-metrics.ts';
 export type { ConfiguredPeer, ObservedServer } from '../src/router/runtime/runtime-replies.ts';
 export { SharedStickTables } from '../src/router/runtime/shared-stick-tables.ts';
-export {
-  readCounters,
-  type ServiceCounters,
-  type TrafficCounters,
-} from '../src/router/runtime/traffic-counters.ts';
+export type { ServiceCounters, TrafficCounters } from '../src/router/runtime/traffic-counters.ts';
 export { TrafficGuard } from '../src/router/runtime/traffic-guard.ts';
+export { TrafficMeter } from '../src/router/runtime/traffic-meter.ts';

@@ -5,7 +5,6 @@ import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
 import { SLOTS } from '@holdfast/sessions/protocol';
 import type { StatefulSpec } from '../src/router/config/router-spec.ts';
-import { readCounters } from '../src/router/runtime/traffic-counters.ts';
 import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
@@ -115,14 +114,13 @@ test('no path is logged where a path holds the user key, and the user counts as 
   await get(router, '/users/alice');
   assert.partialDeepStrictEqual(await logged(router, 1), [{ status: 200, service: 'web' }]);
   assert.doesNotMatch(router.log, /alice/);
-  assert.equal((await readCounters(router.runtime)).services.get('web')?.sessions, 1);
+  assert.equal((await router.meter.read()).services.get('web')?.sessions, 1);
 });
 
 test('by default nothing is logged and no id is added, but responses and errors are counted', async () => {
   const router = await running({});
   assert.deepEqual([await get(router, '/'), await get(router, '/fail')], ['none', 'none']);
-  const { worker, services } = await readCounters(router.runtime);
-  assert.match(worker, /^\d+$/);
+  const { services } = await router.meter.read();
   assert.deepEqual([...services.keys()], ['web']);
   assert.partialDeepStrictEqual(services.get('web'), { responses: 2, errors: 1 });
   assert.doesNotMatch(router.log, /access/);

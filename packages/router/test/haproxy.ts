@@ -23,6 +23,7 @@ import { RouterFiles } from '../src/router/router-files.ts';
 import { keepLog } from '@holdfast/testing/kept-logs';
 import { Looks } from '@holdfast/testing/looks';
 import { freePort } from '@holdfast/testing/free-port';
+import { TrafficMeter } from '../src/router/runtime/traffic-meter.ts';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */
@@ -134,6 +135,7 @@ export type Layout = Pick<
   | 'maxHeaderSize'
   | 'retryReads'
   | 'replica'
+  | 'closed'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;
@@ -143,6 +145,7 @@ export class TestRouter {
   readonly port: number;
   readonly runtime: RuntimeSocket;
   readonly router: HaproxyRouter;
+  readonly meter: TrafficMeter;
   readonly #binary: string;
   #process: ChildProcess | undefined;
   #log = '';
@@ -154,6 +157,7 @@ export class TestRouter {
     this.port = port;
     this.#binary = binary;
     this.runtime = new RuntimeSocket(join(folder, 'runtime.sock'));
+    this.meter = new TrafficMeter(join(folder, 'runtime.sock'));
     this.router = new HaproxyRouter(this.runtime);
   }
 

@@ -3,6 +3,7 @@ import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, test } from 'node:test';
 import type { BackendSpec, ServerSpec } from '../src/router/config/router-spec.ts';
+import { workerFamily } from '../src/router/runtime/worker-family.ts';
 import { eventually, HOST, TestInstance, TestRouter } from './haproxy.ts';
 import type { Layout } from './haproxy.ts';
 import { ask, Load } from './load.ts';
@@ -293,4 +294,57 @@ test('an instance’s Keep-Alive header is not forwarded to clients', async () =
   const { headers, body } = await ask(router.port, { agent });
   assert.equal(body, 'web-1');
   assert.equal(headers['keep-alive'], undefined);
+});
+
+async function reloadWith(router: TestRouter, layout: Layout, generation: string): Promise<void> {
+  await router.writeFiles(layout, generation, []);
+  await router.meter.across(() => router.reload(generation));
+}
+
+test('every response is counted once across reloads, also one that a former worker gives', async () => {
+  const one = await instance('web-1');
+  const router = await running(web(server(one)));
+  const slow = Promise.withResolvers<() => void>();
+  one.answer = (request, response) => {
+    if (request.url === '/slow') slow.resolve(() => response.writeHead(500).end());
+    else response.end();
+  };
+  const late = ask(router.port, { path: '/slow' });
+  const respond = await slow.promise;
+  const load = loadOn(router);
+  for (const generation of ['second', 'third', 'fourth']) {
+    const before = load.answered;
+    await eventually('load goes on', () => load.answered > before + 100);
+    await reloadWith(router, web(server(one)), generation);
+  }
+  await load.end();
+  respond();
+  assert.equal((await late).status, 500);
+  const counted = async () => (await router.meter.totals()).services['web'];
+  await eventually('the former workers have ended', async () => {
+    const info = await router.runtime.ask('show info');
+    return workerFamily(info).former.length === 0;
+  });
+  assert.deepEqual(await counted(), { responses: load.answered + 1, errors: 1, rejected: 0, pages: 0 });
+});
+
+test("a closed service's requests wait for the reload that opens it, or get the page, which is no error", async () => {
+  const one = await instance('web-1');
+  const router = await running({ ...web(), closed: { services: ['web'], page: 'back soon' } });
+  const page = await ask(router.port, {});
+  assert.deepEqual([page.status, page.body, page.headers['retry-after']], [503, 'back soon', '10']);
+  const waiting = ask(router.port, { method: 'POST' });
+  await eventually('it waits', async () => (await router.router.connections()).present === 1);
+  await reloadWith(router, web(server(one)), 'open');
+  assert.equal((await waiting).status, 200);
+  await eventually(
+    'the former worker has ended',
+    async () => workerFamily(await router.runtime.ask('show info')).former.length === 0,
+  );
+  assert.deepEqual((await router.meter.totals()).services['web'], {
+    responses: 2,
+    errors: 0,
+    rejected: 0,
+    pages: 1,
+  });
 });

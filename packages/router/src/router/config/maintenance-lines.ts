@@ -1,10 +1,12 @@
 /**
  * The maintenance page, and who gets past it. The frontend responds before it chooses a service, so these responses count as no
- * service's errors, and sticky sessions stay as they are.
+ * service's errors, and sticky sessions stay as they are. A release without overlap shows the same page for single services.
  */
 import { token } from '@holdfast/base/haproxy';
 import { network } from './client-address.ts';
+import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { RouterSpec } from './router-spec.ts';
+import { WAIT_FOR_RELOAD_LINE } from './wait-for-instance.ts';
 
 export const DEFAULT_PAGE = `<!doctype html>
 <html lang="en">
@@ -73,6 +75,19 @@ export function maintenanceLines({ maintenance }: RouterSpec): string[] {
   ];
 }
 
+/** A release is over much sooner than the work that `maintenance.retryAfter` is meant for. In ms. */
+const RELEASE_RETRY_AFTER = 10_000;
+
+/**
+ * Returns the first rules of a closed service's backend. A reload opens it, and the requests that are still waiting then go to
+ * the next worker. HAProxy counts what `deny` responds to, which tells the page from the service's failures.
+ */
+export function closedLines(service: string, { closed }: RouterSpec): string[] {
+  if (closed?.services.includes(service) !== true) return [];
+  const page = pageResponse(closed.page, RELEASE_RETRY_AFTER);
+  return [WAIT_FOR_RELOAD_LINE, `  http-request deny ${page} unless ${HAS_SUCCESSOR}`];
+}
+
 /**
  * Returns the arguments of a 503 with this page. Every special byte is escaped, so HAProxy expands nothing in it.
  * @param retryAfter in ms
@@ -87,6 +102,6 @@ export function pageResponse(page: string, retryAfter: number): string {
 }
 
 /** A page must fit into one of HAProxy's buffers. */
-export function pageBytes({ maintenance, unavailablePage }: RouterSpec): number {
-  return Buffer.byteLength(maintenance?.page ?? unavailablePage ?? '');
+export function pageBytes({ maintenance, closed, unavailablePage }: RouterSpec): number {
+  return Buffer.byteLength(maintenance?.page ?? closed?.page ?? unavailablePage ?? '');
 }

@@ -1,4 +1,4 @@
-/** What a router has counted for the comparison of a canary with the stable version. It is sent between processes. */
+/** What a router has counted for the judgement of a canary or a release. It is sent between processes. */
 import * as z from 'zod';
 
 export const versionCounters = z.object({
@@ -24,3 +24,43 @@ export const versionCounters = z.object({
 });
 
 export type VersionCounters = z.infer<typeof versionCounters>;
+
+const responseCounts = z.object({
+  /** All responses, including those that the router has generated for the service. */
+  responses: z.int(),
+  /** Those with a status of 500 or more, except for the maintenance page. */
+  errors: z.int(),
+  /** Those with a status from 400 to 499. */
+  rejected: z.int(),
+  /** Those with the maintenance page, while a release had closed the service. */
+  pages: z.int(),
+});
+
+export type ResponseCounts = Readonly<z.infer<typeof responseCounts>>;
+
+export const NO_RESPONSES: ResponseCounts = { responses: 0, errors: 0, rejected: 0, pages: 0 };
+
+/** Returns `a + b`, or with the factor -1 `a - b`. */
+export function addCounts(a: ResponseCounts, b: ResponseCounts, factor: 1 | -1 = 1): ResponseCounts {
+  const sum = (key: keyof ResponseCounts): number => Math.max(0, a[key] + factor * b[key]);
+  return {
+    responses: sum('responses'),
+    errors: sum('errors'),
+    rejected: sum('rejected'),
+    pages: sum('pages'),
+  };
+}
+
+const byService = z.record(z.string(), responseCounts);
+
+export const trafficTotals = z.object({
+  /** Identifies the meter. Its counts go on across reloads. */
+  meter: z.string(),
+  /** For how long it has counted, in ms. */
+  age: z.number(),
+  services: byService,
+  /** The same counts at some times in the last minutes, newest first. `ago` is in ms. */
+  earlier: z.array(z.object({ ago: z.number(), services: byService })),
+});
+
+export type TrafficTotals = z.infer<typeof trafficTotals>;

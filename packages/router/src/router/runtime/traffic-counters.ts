@@ -1,14 +1,11 @@
-/** Reads the counters of a running HAProxy from which its traffic is computed. */
-import type { RuntimeSocket } from '@holdfast/base/haproxy';
-import type { Histogram } from '@holdfast/base/metrics';
+/** Reads the counters of one HAProxy worker from which its traffic is computed. */
+import { total, type Histogram } from '@holdfast/base/metrics';
+import { NEXT_ID, NEXT_WORKER } from '../config/haproxy-backend.ts';
+import type { ResponseCounts } from './counters-schema.ts';
 import { infoField, sessionTables, table } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 
-export interface ServiceCounters {
-  /** The responses since the worker started, including those that the router generated for the service. */
-  readonly responses: number;
-  /** Those among them with a status of 500 or more. */
-  readonly errors: number;
+export interface ServiceCounters extends ResponseCounts {
   /** HAProxy's moving average of the time until the response headers arrive, in ms. */
   readonly latency: number;
   /** The number of sessions, where it is known. */
@@ -16,7 +13,7 @@ export interface ServiceCounters {
 }
 
 export interface TrafficCounters {
-  /** Identifies the worker process. Each one counts from zero. */
+  /** Identifies who has counted. Each one counts from zero. */
   readonly worker: string;
   readonly services: ReadonlyMap<string, ServiceCounters>;
   /** The response times, by `SERVICE:VERSION`. */
@@ -28,25 +25,36 @@ const OWN_PREFIX = 'holdfast_';
 const RESPONSE_COLUMNS = ['1xx', '2xx', '3xx', '4xx', '5xx', 'other'].map((kind) => `hrsp_${kind}`);
 
 /**
- * Asks only for backends and for the sizes of the stick tables, so the cost does not grow with instances or users.
- * @throws RouterUnreachable
+ * These ask only for the backends, their server that leads to the next worker, and the sizes of the stick tables. So the cost does
+ * not grow with instances or users.
  */
-export async function readCounters(socket: RuntimeSocket, signal?: AbortSignal): Promise<TrafficCounters> {
-  const reply = await socket.ask(`show info; show stat -1 2 -1; show table; ${LATENCY_COMMAND}`, signal);
-  return { ...parseCounters(reply), histograms: latencyHistograms(reply) };
-}
+export const COUNTER_COMMANDS = ['show info', `show stat -1 6 ${NEXT_ID}`, 'show table', LATENCY_COMMAND];
 
+/** @param reply the replies to `COUNTER_COMMANDS`, with an empty line between them */
 export function parseCounters(reply: string): TrafficCounters {
   const [info = '', statistics = '', ...tables] = reply.split(/\n{2,}/);
   const sticky = new Map(sessionTables(tables.join('\n')).map(({ name, used }) => [name, used]));
-  const services = table(statistics, ',').flatMap((row): [string, ServiceCounters][] => {
+  const rows = table(statistics, ',');
+  const services = rows.flatMap((row): [string, ServiceCounters][] => {
     const name = row['pxname'] ?? '';
-    if (name.startsWith(OWN_PREFIX)) return [];
-    const count = (column: string): number => Number(row[column]) || 0;
-    const responses = RESPONSE_COLUMNS.reduce((sum, column) => sum + count(column), 0);
-    const counters = { responses, errors: count('hrsp_5xx'), latency: count('rtime') };
+    if (name.startsWith(OWN_PREFIX) || row['svname'] === NEXT_WORKER) return [];
+    // The next worker counts the requests that this one has passed on.
+    const passedOn = rows.find((one) => one['pxname'] === name && one['svname'] === NEXT_WORKER);
+    const count = (column: string): number => (Number(row[column]) || 0) - (Number(passedOn?.[column]) || 0);
+    const pages = count('dreq');
+    const counters = {
+      responses: total(RESPONSE_COLUMNS.map(count)),
+      errors: Math.max(0, count('hrsp_5xx') - pages),
+      rejected: count('hrsp_4xx'),
+      pages,
+      latency: Number(row['rtime']) || 0,
+    };
     const sessions = sticky.get(name);
     return [[name, sessions === undefined ? counters : { ...counters, sessions }]];
   });
-  return { worker: infoField(info, 'Pid') ?? '', services: new Map(services) };
+  return {
+    worker: infoField(info, 'Pid') ?? '',
+    services: new Map(services),
+    histograms: latencyHistograms(reply),
+  };
 }
