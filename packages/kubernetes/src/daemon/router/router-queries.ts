@@ -23,6 +23,7 @@ export interface RouterQueryDependencies {
   readonly isReady: () => boolean;
   readonly token: () => Promise<string>;
   readonly report: RouterQueries['report'];
+  readonly totals: RouterQueries['totals'];
   readonly drained: () => DrainProgress | undefined;
   readonly releaseUsers: (service: string, name: string) => Promise<void>;
 }
@@ -30,13 +31,16 @@ export interface RouterQueryDependencies {
 type QuerySources = Pick<RouterQueryDependencies, 'haproxy' | 'view'>;
 
 export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
-  const { haproxy, pins, token, report, releaseUsers } = parts;
+  const { haproxy, pins, token, report, totals, releaseUsers } = parts;
+  /** When each instance of a closed service first asked whether it may stop. */
+  const closedSince = new Map<string, number>();
   return {
     get isReady() {
       return parts.isReady();
     },
     token,
     report,
+    totals,
     async state(): Promise<RouterState> {
       const asked = [haproxy.observe(), pins.peers(), pins.lesson()] as const;
       const [observed, { peers }, lesson] = await Promise.all(asked);
@@ -53,6 +57,9 @@ export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
     },
     async instance(service, name): Promise<RoutedInstanceState> {
       if (!parts.isReady()) throw new OperationError('The router is not ready or is shutting down');
+      if (parts.view()?.structure.closed?.services.includes(service) === true)
+        return closedState(parts, { service, name }, closedSince.getOrInsert(name, performance.now()));
+      if (parts.view()?.structure.closed === undefined) closedSince.clear();
       return instanceState(parts, service, name);
     },
     releaseUsers,
@@ -110,4 +117,21 @@ async function instanceState(
   if (server === undefined) return { closed, users: 0 };
   const requests = server.currentSessions + (await haproxy.earlierRequests())(server.address, server.port);
   return { closed, users: Math.max(requests, await haproxy.pinCount(service, server.id)) };
+}
+
+/** How long the requests of a closed service's instance may hold up its replacement, in ms. It then still has its `stop` time. */
+const CLOSED_DRAIN_MS = 10_000;
+
+/** No instance could take the sessions of a closed service, as on a replica site. So only its requests are waited for. */
+async function closedState(
+  { haproxy }: QuerySources,
+  { service, name }: { readonly service: string; readonly name: string },
+  since: number,
+): Promise<RoutedInstanceState> {
+  const server = (await haproxy.observe()).backends[service]?.servers.find((one) => one.name === name);
+  const isOver = server === undefined || performance.now() - since > CLOSED_DRAIN_MS;
+  const users = isOver
+    ? 0
+    : server.currentSessions + (await haproxy.earlierRequests())(server.address, server.port);
+  return { closed: true, users, isReplicaSite: true };
 }

@@ -43,6 +43,8 @@ export const instanceState = z.object({
   closed: z.boolean(),
   /** The greater of its sticky sessions and its requests in flight. */
   users: z.int(),
+  /** No instance could take its sessions: on a replica site, or while its service is replaced without overlap. */
+  isReplicaSite: z.literal(true).optional(),
 });
 
 export const pinState = z.object({ instance: z.string().nullable() });
