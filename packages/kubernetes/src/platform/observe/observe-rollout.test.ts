@@ -10,6 +10,7 @@ import { observeRollout } from './observe-rollout.ts';
 
 const DONE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, availableReplicas: 2 };
 const LATE = { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' } as const;
+const ONE_OLD = '1 instance of the previous version runs until the new ones are ready';
 
 function deployment(status: Deployment['status'], replicas = 2): Deployment {
   return {
@@ -55,6 +56,7 @@ test('a rollout says how far it is, and what is wrong with an instance that fail
     observeRollout(halfway, [waiting, failing], 0).problem,
     'shop-web-9: web: ImagePullBackOff (1 of 2 ready)',
   );
+  assert.equal(observeRollout(deployment({ ...DONE, replicas: 3 }), [], 0).problem, ONE_OLD);
   assert.equal(observeRollout(deployment(DONE), [failing], 0).problem, undefined);
 });
 
@@ -63,9 +65,9 @@ test('a stuck rollout reports an instance’s problem even while that instance i
   const failing = sampleInstance('web-9', { state: 'starting', failed: true, problem: 'web ended' });
   const of = (instances: InstanceObservation[]): string | undefined =>
     observeRollout(deployment({ ...DONE, updatedReplicas: 1, conditions: [LATE] }), instances, 0).problem;
-  assert.equal(of([again]), 'web-8: web was started again: why (1 of 2 replaced)');
-  assert.equal(of([again, failing]), 'web-9: web ended (1 of 2 replaced)');
-  assert.equal(of([]), '1 of 2 replaced');
+  assert.equal(of([again]), `web-8: web was started again: why (${ONE_OLD})`);
+  assert.equal(of([again, failing]), `web-9: web ended (${ONE_OLD})`);
+  assert.equal(of([]), ONE_OLD);
 });
 
 test('a version that waits for a node or its image is given longer than one that has run', () => {
@@ -93,7 +95,7 @@ test('time without a database does not count against a release', () => {
   assert.deepEqual(observeRollout(late, [instance], 9e9, { state: 'unready' }), {
     state: 'changing',
     replicas: 2,
-    problem: 'waits for the database (1 of 2 replaced)',
+    problem: `waits for the database (${ONE_OLD})`,
   });
   const readySince = 1_000_000;
   const after = (seconds: number, attemptedAt: number): string =>

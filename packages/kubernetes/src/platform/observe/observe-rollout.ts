@@ -1,4 +1,5 @@
 /** Observes the progress of the rollout of a Deployment or StatefulSet. Pure. */
+import { counted } from '@holdfast/base/text';
 import {
   hadTimeWithDatabase,
   isDatabaseDown,
@@ -117,16 +118,19 @@ function isComplete(desired: number, { replicas, updatedReplicas, availableRepli
 }
 
 /** Returns the number of ready instances, and the first known problem. */
-function progressOf(
-  desired: number,
-  { availableReplicas, updatedReplicas }: Counts,
-  instances: readonly InstanceObservation[],
-): string {
-  // If enough instances are ready, some of them are still of the old revision.
-  const progress =
-    availableReplicas < desired
-      ? `${availableReplicas} of ${desired} ready`
-      : `${Math.min(updatedReplicas, desired)} of ${desired} replaced`;
+function progressOf(desired: number, counts: Counts, instances: readonly InstanceObservation[]): string {
+  const progress = describeCounts(desired, counts);
   const troubled = instances.find(({ problem }) => problem !== undefined);
   return troubled === undefined ? progress : `${troubled.id}: ${troubled.problem ?? ''} (${progress})`;
+}
+
+/** Kubernetes counts a pod as updated as soon as it exists, so the old pods that remain show what the rollout waits for. */
+function describeCounts(desired: number, { replicas, availableReplicas, updatedReplicas }: Counts): string {
+  if (availableReplicas < desired) return `${availableReplicas} of ${desired} ready`;
+  const old = replicas - updatedReplicas;
+  if (old > 0)
+    return `${counted(old, 'instance')} of the previous version ${old === 1 ? 'runs' : 'run'} until ${desired === 1 ? 'the new one is' : 'the new ones are'} ready`;
+  return replicas > desired
+    ? `scaling down from ${replicas} to ${desired}`
+    : 'Kubernetes has not picked up the change yet';
 }

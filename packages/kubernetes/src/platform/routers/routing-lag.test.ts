@@ -42,7 +42,7 @@ const without = (login: RouterState['services'][string] | undefined): RouterStat
 });
 
 for (const [what, state, lack] of [
-  ['can’t be asked', undefined, /does not report its routing state .*8081/],
+  ['can’t be asked', undefined, /has not answered the controller on port 8081, so it is unknown/],
   ['does not serve', { ...STATE, ready: false }, /does not serve yet/],
   ['has other routes', { ...STATE, generation: 'one' }, /has not loaded the current routes yet/],
   ['does not know a service', without(undefined), /epoch 7 of login/],

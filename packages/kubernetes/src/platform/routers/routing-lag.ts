@@ -65,7 +65,7 @@ export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>
  */
 export function routingLag(state: RouterState | undefined, expected: ExpectedRouting): string | undefined {
   if (state === undefined)
-    return 'does not report its routing state (a NetworkPolicy has to let the controller reach its port 8081)';
+    return 'has not answered the controller on port 8081, so it is unknown whether it has the current routes; the controller keeps asking';
   if (!state.ready) return 'does not serve yet';
   if (state.generation !== expected.structure) return 'has not loaded the current routes yet';
   const lacks = Object.entries(expected.services).map(([name, service]) =>
