@@ -64,7 +64,10 @@ export {
   isDatabaseDown,
   type DatabaseClock,
 } from '../src/platform/time-with-database.ts';
+export { hasNewRecreateRequest, type RecreateRequests, type Recreation } from '../src/release/recreation.ts';
+export { schemaWarning } from '../src/release/schema-warning.ts';
 export {
+  isClosed,
   isHeld,
   maintenanceRouting,
   servingOf,

@@ -78,3 +78,5 @@ export { DRILL_FAILURES, DRILL_PHASE_MS } from '../src/scaling/canary/drill-cana
 export { describeStep, stepLength } from '../src/scaling/canary/verdict.ts';
 export { requireService, requireWithinBounds } from '../src/scaling/override-checks.ts';
 export type { RolloutRequest, RolloutRequests } from '../src/scaling/rollout-request.ts';
+export { longestRelease } from '../src/release/longest-release.ts';
+export type { ReleaseReport, ServiceReport } from '../src/platform/release-report.ts';

@@ -30,3 +30,4 @@ export {
   scalesByTraffic,
   type InstanceLoad,
 } from '../src/scaling/load.ts';
+export { ReleaseWatch } from '../src/controller/release-report/watch.ts';

@@ -29,8 +29,9 @@ export interface ApplicationControl {
   /**
    * Replaces every instance of a service.
    * @param isRelease on a machine the code may have changed, so a service with `rollout` gets a canary
+   * @param recreates the old instances stop before the new ones start, and there is no canary
    */
-  restart(service: string, isRelease?: boolean): Promise<AppStatus | undefined>;
+  restart(service: string, isRelease?: boolean, recreates?: boolean): Promise<AppStatus | undefined>;
   /** Promotes or aborts canaries, by service. */
   steerRollouts(requests: RolloutRequests): Promise<unknown>;
   /** Requests maintenance, or its end. The status says when that has taken effect. */
@@ -63,8 +64,8 @@ export interface MetricsEndpoint {
 export interface MachineControl extends ApplicationControl {
   /** Reloads the file. */
   apply(shell: Readonly<Record<string, string>>, options?: ApplyOptions): Promise<AppStatus | undefined>;
-  /** Returns what `apply` would do now. */
-  preview(shell: Readonly<Record<string, string>>): Promise<readonly NamedPhasePlan[]>;
+  /** Returns what `apply` would do now, with or without `--recreate`. */
+  preview(shell: Readonly<Record<string, string>>, recreates?: boolean): Promise<readonly NamedPhasePlan[]>;
   /** Returns the traffic and the events of the last hour. */
   history(): Promise<History>;
   /** Starts a manual run of a job, and returns the run's id. */

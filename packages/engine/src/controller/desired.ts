@@ -7,7 +7,7 @@ import type { ControllerState, ResolvedApp } from '../platform/platform.ts';
 import type { ReleaseState } from '../release/state.ts';
 
 export interface Desired<P = ResolvedApp>
-  extends ReleaseState<P>, Pick<ControllerState, 'scale' | 'rolloutRequests'> {
+  extends ReleaseState<P>, Pick<ControllerState, 'scale' | 'rolloutRequests' | 'recreateRequests'> {
   /** The desired version. */
   readonly latest: P;
 }

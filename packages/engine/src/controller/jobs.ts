@@ -14,9 +14,10 @@ type JobFacts = Pick<PhaseInput, 'desired' | 'observed'>;
 /** Returns why no run of a job may start now. A run in progress continues. */
 export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
   const { desired, observed } = facts;
-  const { idle, maintenance } = servingOf(desired);
+  const { idle, maintenance, closed } = servingOf(desired);
   if (idle !== undefined) return idle.reason;
   if (maintenance !== undefined) return IN_MAINTENANCE;
+  if (closed?.includes(job.service) === true) return `${job.service} is being replaced without overlap`;
   if (hasPendingMigrations(facts)) return 'migrations are pending';
   if (desired.active === undefined) return 'no version is active yet';
   if (!['ready', 'none'].includes(observed.database.state)) return 'the database is not ready';

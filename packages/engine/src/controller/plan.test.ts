@@ -431,6 +431,7 @@ class SimulatedMachine {
       case 'order-certificate':
       case 'admit':
       case 'update-canaries':
+      case 'update-recreation':
       case 'accept':
       case 'roll-back':
     }

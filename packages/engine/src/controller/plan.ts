@@ -20,6 +20,7 @@ import { planDatabase } from './phases/database.ts';
 import { planJobs } from './phases/jobs.ts';
 import { planLedger } from './phases/ledger.ts';
 import { planMigrations } from './phases/migrations.ts';
+import { planRecreation } from './phases/recreation.ts';
 import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
@@ -49,6 +50,7 @@ export const MACHINE_PHASES: readonly Phase<ReleaseStep | MachineStep>[] = [
   MIGRATIONS,
   { name: 'ledger', plan: planLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
+  { name: 'recreation', plan: planRecreation, isOptional: true },
   { name: 'services', plan: planServices },
   { name: 'routes', plan: planRoutes },
   { name: 'backup', plan: planBackup },
@@ -65,6 +67,7 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   MIGRATIONS,
   { name: 'ledger', plan: planClusterLedger },
   { name: 'canaries', plan: planCanaries, isOptional: true },
+  { name: 'recreation', plan: planRecreation, isOptional: true },
   { name: 'services', plan: planClusterServices },
   { name: 'routes', plan: planClusterRoutes },
   { name: 'release', plan: planRelease },

@@ -27,6 +27,7 @@ import { CLUSTER_PHASES } from './plan.ts';
 import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
 import type { CanaryWatch } from './canary/watch.ts';
+import type { ReleaseWatch } from './release-report/watch.ts';
 import { isReleaseStep, nextState, releaseStateOf, type ReleaseStep } from '../release/state.ts';
 
 /** What a reconciliation needs from the cluster. */
@@ -57,6 +58,7 @@ export interface ReconcileInput<P extends ResolvedApp> {
   /** The state that is kept between reconciliations. */
   readonly scaling: LoadScaling;
   readonly canaries?: CanaryWatch | undefined;
+  readonly releases?: ReleaseWatch | undefined;
   /** Checked before each step. It is false once this controller no longer leads. */
   readonly mayAct: () => boolean;
   /** Called before each step. */
@@ -94,13 +96,19 @@ export interface ReconcileResult extends HealthFacts {
 
 /** @throws the platform's error when a step fails; the caller must then reconcile again */
 export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>): Promise<ReconcileResult> {
-  const { platform, store, scaling, canaries } = input;
+  const { platform, store, scaling, canaries, releases } = input;
   await keepUp(input);
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
   const known = { ...wrong, ...defined({ refused: settings.refused }) };
   if (desired === undefined) return { leaving: false, awaitsRouters: false, ...known };
-  const round = await observeAndPlan(desired, { platform, phases: CLUSTER_PHASES, scaling, canaries });
+  const round = await observeAndPlan(desired, {
+    platform,
+    phases: CLUSTER_PHASES,
+    scaling,
+    canaries,
+    releases,
+  });
   const { observed, steps } = round;
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired, observed });
@@ -264,8 +272,13 @@ function prepared<P extends ResolvedApp>(
       : {};
   if (desired === undefined) return problem;
   const { scale, rolloutRequests } = settings;
+  // The request is meant for the desired version, and must not be used up by the one that stands in for it.
+  const recreateRequests =
+    attempted instanceof UserError
+      ? { restarts: settings.recreateRequests?.restarts }
+      : settings.recreateRequests;
   const state = { ...releaseStateOf(settings), active, accepted: usable(platform, settings.accepted) };
-  return { desired: { ...state, latest: desired, scale, rolloutRequests }, ...problem };
+  return { desired: { ...state, latest: desired, scale, rolloutRequests, recreateRequests }, ...problem };
 }
 
 /**
@@ -296,6 +309,7 @@ function settingsAfter(
   const context = {
     latest: desired.latest,
     isRollback: settings.isRollback,
+    recreateRequests: desired.recreateRequests,
     instances,
     now,
     token: randomUUID,

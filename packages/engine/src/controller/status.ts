@@ -41,6 +41,7 @@ export interface StatusInput extends PhaseInput {
   readonly phases: readonly NamedPhasePlan[];
   /** Returns the changes of a service's owner table, newest first. */
   readonly history: (service: string) => readonly TableChange[];
+  readonly lastRelease?: Status['lastRelease'] | undefined;
   /** A step is in progress. */
   readonly atWork: boolean;
 }
@@ -62,6 +63,7 @@ export function statusOf(input: StatusInput): Status {
     ...defined({
       idle: servingOf(desired).idle?.reason,
       maintenance: maintenanceStatus(input),
+      lastRelease: input.lastRelease,
       jobs: jobStatuses(input),
       refusedPods: observed.refusedPods?.map(({ part, reason }) => ({ part, reason })),
       unresponsive: observed.unresponsive,

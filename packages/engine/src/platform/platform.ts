@@ -3,12 +3,13 @@
  * only observes and executes steps, and holds no desired state of its own.
  */
 import { OperationError, UserError } from '@holdfast/base';
-import type { VersionCounters } from '@holdfast/router/plan';
+import type { TrafficTotals, VersionCounters } from '@holdfast/router/plan';
 import type { OwnerTable, TableChange } from '@holdfast/router/tables';
 import type { App, Service, SmokeRequest } from '@holdfast/spec';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
 import type { SmokeResult } from './smoke-request.ts';
+import type { RecreateRequests } from '../release/recreation.ts';
 import type { Serving } from '../release/serving.ts';
 import type { ReleaseState, Version } from '../release/state.ts';
 import type { RolloutRequests } from '../scaling/rollout-request.ts';
@@ -26,10 +27,12 @@ export interface ResolvedApp extends Version {
   readonly serving?: Serving;
 }
 
-/** What the controller uses to compare two versions through the routers. Neither method throws. */
+/** What the controller uses to compare two versions through the routers. No method throws. */
 export interface VersionProbes {
   /** Returns the counters of the routers that respond. */
   counters(): Promise<readonly VersionCounters[]>;
+  /** Returns the totals of the routers that respond. Without it, releases have no report. */
+  totals?(): Promise<readonly TrafficTotals[]>;
   smoke(request: SmokeRequest): Promise<SmokeResult>;
 }
 
@@ -101,6 +104,7 @@ export interface ControllerState extends ReleaseState<App> {
   /** The number of manual restarts of each service, which is part of its revision hash. */
   readonly restarts: Readonly<Record<string, number>>;
   readonly rolloutRequests?: RolloutRequests | undefined;
+  readonly recreateRequests?: RecreateRequests | undefined;
   /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
   readonly isRollback?: true;
   /** Machine only: what identifies the code of each stored version. */

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { backupStatusSchema } from '@holdfast/backup/status';
 import { comparisonStatusSchema } from '@holdfast/mariadb-ha/status';
 import { jobStatusSchema } from './job-status.ts';
+import { releaseReportSchema } from './release-report.ts';
 import { rolloutStatusSchema, verdictsSchema } from './rollout-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);
@@ -198,6 +199,7 @@ export const STATUS_SCHEMA = z
     idle: text('Why no service, job or ledger runs here, if none is meant to.').exactOptional(),
     maintenance: maintenance.exactOptional(),
     notify: notify.exactOptional(),
+    lastRelease: releaseReportSchema.exactOptional(),
     services: list(service),
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,

@@ -169,6 +169,7 @@ export function componentOfStep(step: Step): string {
     case 'contract':
       return 'contract';
     case 'update-canaries':
+    case 'update-recreation':
     case 'accept':
     case 'roll-back':
       return 'release';
@@ -234,6 +235,8 @@ export function describeStep(step: Step): string {
       return `activate the configuration${step.replica === undefined ? '' : ' for a replica site'}`;
     case 'update-canaries':
       return step.changes.join('; ') || 'update the instances of each version';
+    case 'update-recreation':
+      return step.change;
     case 'accept':
       return 'everything is ready: this is now the last known good release';
     case 'roll-back':

@@ -2,7 +2,7 @@
  * Derives from the release state what may run and where traffic goes. The phases and the platforms read only this value, so they
  * need not know the steps of a canary or the roles of sites. It is plain JSON. Pure.
  */
-import { defined, shortDigest } from '@holdfast/base';
+import { defined, nonEmpty, shortDigest } from '@holdfast/base';
 import {
   DEFAULT_PAGE,
   DEFAULT_RETRY_AFTER,
@@ -29,6 +29,8 @@ export interface Serving {
   readonly idle?: { readonly reason: string; readonly forwardTo?: string | undefined };
   /** If present, only the team reaches the services, and no worker, job or scheduled event runs. */
   readonly maintenance?: Maintenance;
+  /** The services that are being replaced without overlap. Their requests wait in the router, or get the maintenance page. */
+  readonly closed?: readonly string[];
   /** The services that have instances of several versions. Any other service runs only the active one. */
   readonly services: readonly SideBySide[];
 }
@@ -63,19 +65,23 @@ interface Instance {
 export function servingOf({
   replicaSite,
   canaries = {},
+  recreation,
   maintenance,
-}: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries' | 'maintenance'>): Serving {
-  const closed = defined({ maintenance });
+}: Pick<ReleaseState<unknown>, 'replicaSite' | 'canaries' | 'recreation' | 'maintenance'>): Serving {
   if (replicaSite !== undefined)
     return {
       idle: { reason: 'this is a replica site', forwardTo: replicaSite.forwardTo },
-      ...closed,
+      ...defined({ maintenance }),
       services: [],
     };
   return {
-    ...closed,
+    ...defined({ maintenance, closed: nonEmpty(recreation?.closed ?? []) }),
     services: Object.entries(withoutEnded(canaries)).map(([service, canary]) => fromCanary(service, canary)),
   };
+}
+
+export function isClosed(service: string, serving: Serving | undefined): boolean {
+  return serving?.closed?.includes(service) === true;
 }
 
 export const IN_MAINTENANCE = 'maintenance is on';
@@ -88,14 +94,15 @@ export function isHeld(
   return isWorker === true && maintenance !== undefined;
 }
 
-/** Returns the router's part of maintenance, which is empty for an application that does not use it. */
+/** Returns where the router shows the maintenance page, which is empty for an application that does not use it. */
 export function maintenanceRouting(
   { maintenance: settings = {} }: App,
   serving: Serving | undefined,
-): Pick<RouterSpec, 'maintenance' | 'unavailablePage'> {
+): Pick<RouterSpec, 'maintenance' | 'closed' | 'unavailablePage'> {
   const { page = DEFAULT_PAGE, retryAfter = DEFAULT_RETRY_AFTER, allow = [], whenUnavailable } = settings;
   return defined({
     maintenance: serving?.maintenance && { page, retryAfter, allow, token: serving.maintenance.token },
+    closed: serving?.closed && { services: serving.closed, page },
     unavailablePage: whenUnavailable === true ? page : undefined,
   });
 }

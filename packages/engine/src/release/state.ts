@@ -2,7 +2,7 @@
  * The state machine of releases, for both platforms. Pure.
  *
  * ```text
- *            admit              update-canaries ⟲             accept
+ *            admit     update-canaries, update-recreation ⟲   accept
  * desired ──────────▶ on trial ─────────────────────────────────────▶ last known good ──▶ contract
  *    ▲                    │ roll-back
  *    └── it changes ── refused
@@ -13,6 +13,14 @@
  */
 import type { App, Service } from '@holdfast/spec';
 import { canariesAfter, withdrawn, type Canaries, type Release } from '../scaling/canary/canary.ts';
+import {
+  afterAccept,
+  afterAdmit,
+  afterRollBack,
+  type AdmittedChanges,
+  type RecreateRequests,
+  type Recreation,
+} from './recreation.ts';
 
 export interface Version {
   readonly app: App;
@@ -55,6 +63,7 @@ export interface ReleaseState<V> {
   readonly contracting?: string | undefined;
   readonly replicaSite?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries | undefined;
+  readonly recreation?: Recreation | undefined;
   readonly maintenance?: Maintenance | undefined;
 }
 
@@ -71,6 +80,8 @@ export type ReleaseStep =
   | AdmitStep
   /** @property changes one sentence for each change of a phase or share */
   | { readonly kind: 'update-canaries'; readonly canaries: Canaries; readonly changes: readonly string[] }
+  /** Closes or opens services that are replaced without overlap. */
+  | { readonly kind: 'update-recreation'; readonly recreation: Recreation; readonly change: string }
   /** Marks the active version, which is now ready, as the last known good one. */
   | { readonly kind: 'accept' }
   /** Makes the last known good version active again. `stuck` names the services whose new instances fail. */
@@ -81,16 +92,17 @@ export interface ReleaseContext<V> extends Pick<Release, 'instances' | 'now' | '
   readonly latest: V;
   /** The user has gone back to an earlier version, which needs no canary. */
   readonly isRollback?: boolean | undefined;
+  readonly recreateRequests?: RecreateRequests | undefined;
 }
 
 export function isReleaseStep(step: { readonly kind: string }): step is ReleaseStep {
-  return ['admit', 'update-canaries', 'accept', 'roll-back'].includes(step.kind);
+  return ['admit', 'update-canaries', 'update-recreation', 'accept', 'roll-back'].includes(step.kind);
 }
 
 /** Returns every field of the state, so that the result can be spread over an earlier one. */
 export function releaseStateOf<V>(state: ReleaseState<V>): Required<ReleaseState<V>> {
-  const { active, accepted, refused, contracting, replicaSite, canaries, maintenance } = state;
-  return { active, accepted, refused, contracting, replicaSite, canaries, maintenance };
+  const { active, accepted, refused, contracting, replicaSite, canaries, recreation, maintenance } = state;
+  return { active, accepted, refused, contracting, replicaSite, canaries, recreation, maintenance };
 }
 
 /** Turning it on again keeps the link that the team already has. */
@@ -115,8 +127,15 @@ export function nextState<V extends Version>(
         : admitted(state, step, context);
     case 'update-canaries':
       return { ...state, canaries: step.canaries };
+    case 'update-recreation':
+      return { ...state, recreation: step.recreation };
     case 'accept':
-      return { ...state, accepted: state.active, refused: undefined };
+      return {
+        ...state,
+        accepted: state.active,
+        refused: undefined,
+        recreation: afterAccept(state.recreation),
+      };
     case 'roll-back':
       return {
         ...state,
@@ -124,6 +143,7 @@ export function nextState<V extends Version>(
         // Only the active version is refused. A newer desired version has not been tried yet.
         refused: state.active === context.latest ? step.reason : undefined,
         canaries: withdrawnCanaries(state, step.reason, step.stuck),
+        recreation: afterRollBack(state.recreation),
       };
   }
 }
@@ -133,15 +153,36 @@ function admitted<V extends Version>(
   { replica }: AdmitStep,
   context: ReleaseContext<V>,
 ): Required<ReleaseState<V>> {
-  const { latest } = context;
+  const { latest, recreateRequests } = context;
+  // A site that is or was a replica has no old version with users.
+  const hasUsers = (replica ?? state.replicaSite) === undefined;
+  const recreation = afterAdmit({ ...state, recreateRequests }, changesOf(state, context, hasUsers));
+  const canaries = Object.entries(hasUsers ? begunCanaries(state, context) : {});
   return {
     ...state,
     active: latest,
     refused: undefined,
     contracting: state.contracting === latest.migrationSet ? state.contracting : undefined,
     replicaSite: replica,
-    // A site that is or was a replica has no old version with users.
-    canaries: (replica ?? state.replicaSite) === undefined ? begunCanaries(state, context) : {},
+    // A canary is an overlap of two versions.
+    canaries: Object.fromEntries(canaries.filter(([name]) => recreation?.services.includes(name) !== true)),
+    recreation,
+  };
+}
+
+function changesOf<V extends Version>(
+  { active, accepted }: ReleaseState<V>,
+  { latest, instances }: ReleaseContext<V>,
+  hasUsers: boolean,
+): AdmittedChanges {
+  const names = hasUsers && active !== undefined ? latest.app.services.map(({ name }) => name) : [];
+  const isOld = (name: string, revision: string | undefined): boolean => revision !== latest.templates[name];
+  return {
+    changed: names.filter((name) => isOld(name, active?.templates[name])),
+    outdated: names.filter((name) =>
+      instances.some((one) => one.service === name && isOld(name, one.template)),
+    ),
+    isAccepted: latest === accepted,
   };
 }
 

@@ -322,3 +322,16 @@ test('an instance is not stopped to make room for one that may not start yet', (
     assert.deepEqual(steps(old, { count: 1, replacement, isHeld: true }), []);
   }
 });
+
+test('one instance of a service that changes its schema starts first, and is tried again before any other', () => {
+  const started = (instances: readonly RolloutInstance[], more: Partial<DesiredRollout> = {}): number[] =>
+    planRollout({ ...desired, count: 8, startsOneFirst: true, ...more }, instances, nobody, NOW).flatMap(
+      (step) => (step.kind === 'start-instance' ? step.ordinal : []),
+    );
+  const old = Array.from({ length: 8 }, (_, at) => instance(at + 1, 'ready', { template: 'old' }));
+  assert.deepEqual([started([]), started(old), started([], { replacement: 'in-place' })], [[1], [9], [1]]);
+  assert.deepEqual(started([instance(1, 'starting')]), []);
+  assert.deepEqual(started([instance(1, 'dead', { failures: 5, since: NOW })]), []);
+  assert.deepEqual(started([instance(2, 'dead')]), [2]);
+  assert.deepEqual(started([instance(1, 'ready')], { count: 3 }), [2, 3]);
+});

@@ -41,6 +41,8 @@ export interface DesiredRollout {
   readonly reserved?: readonly number[];
   /** The number of instances that may start concurrently while others are serving. */
   readonly startsAtOnce: number;
+  /** Whether one instance of a revision must be ready before a second one starts, because each may change the schema. */
+  readonly startsOneFirst?: boolean;
   /** How long an instance may take to become ready, in ms. */
   readonly startWithin: number;
   /** How long a draining instance may keep its users, in ms. */
@@ -98,10 +100,28 @@ export function planRollout(
   now: number,
 ): InstanceStep[] {
   const situation = { desired, instances, traffic, now };
-  return [
-    ...shutdowns(situation),
-    ...limitConcurrentStarts(situation, CHANGES[desired.replacement ?? 'beside'](situation)),
-  ];
+  const due = CHANGES[desired.replacement ?? 'beside'](situation);
+  return [...shutdowns(situation), ...limitConcurrentStarts(situation, oneFirst(situation, due))];
+}
+
+/** Leaves one start, until an instance of the revision has been ready. One that has failed is tried again before any other. */
+function oneFirst(
+  { desired, instances }: RolloutState,
+  steps: readonly InstanceStep[],
+): readonly InstanceStep[] {
+  const current = instances.filter(({ template }) => template === desired.template);
+  if (
+    desired.startsOneFirst !== true ||
+    current.some(({ state }) => state === 'ready' || state === 'unready')
+  )
+    return steps;
+  const starts = steps.filter((step) => step.kind === 'start-instance');
+  const dead = current.filter(({ state }) => state === 'dead');
+  const isBusy = current.some(({ state }) => state === 'starting' || state === 'stopping');
+  const first = isBusy
+    ? undefined
+    : starts.find(({ ordinal }) => dead.length === 0 || dead.some((one) => one.ordinal === ordinal));
+  return steps.filter((step) => step.kind !== 'start-instance' || step === first);
 }
 
 /**

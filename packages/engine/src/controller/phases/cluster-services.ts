@@ -11,12 +11,13 @@ import type {
   RolloutObservation,
 } from '../../platform/observation.ts';
 import type { ObjectStep } from '../../platform/step.ts';
-import { isHeld } from '../../release/serving.ts';
+import { isClosed, isHeld, servingOf } from '../../release/serving.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
 import { lacksSecrets, planObjects } from './objects.ts';
 import { recreateHint } from './recreate-hint.ts';
+import { awaitsClosing, oldInstances } from './recreation.ts';
 
 export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
   const { latest, active = latest } = input.desired;
@@ -71,11 +72,16 @@ function usersOf({ session, users }: InstanceObservation): number | undefined {
   return session?.answer?.sessions ?? users;
 }
 
-/** Returns the dependency for which changes to a service's objects wait. Kubernetes itself restarts pods in any order. */
+/** Returns the dependency or the component for which changes to a service's objects wait. Kubernetes itself restarts pods in any order. */
 function heldFor(service: Service, input: PhaseInput): string | undefined {
   const { observed } = input;
-  // A worker must stop for maintenance even if what it depends on is down.
-  const awaited = isHeld(service, input.desired) ? undefined : awaitedService(service, input);
+  const { name } = service;
+  if (awaitsClosing(name, input)) return 'the routers';
+  // Instances must stop for maintenance, or for a release without overlap, even if what they depend on is down.
+  const mustStop =
+    isHeld(service, input.desired) ||
+    (isClosed(name, servingOf(input.desired)) && oldInstances(name, input).length > 0);
+  const awaited = mustStop ? undefined : awaitedService(service, input);
   const isChanging = ({ part, state }: ObjectObservation): boolean =>
     part === service.name && state !== 'as-wanted';
   return awaited !== undefined && observed.objects?.some(isChanging) === true ? awaited : undefined;

@@ -6,6 +6,7 @@ import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from '../canary/phase.ts';
+import { hasNewRecreateRequest } from '../../release/recreation.ts';
 import { servingOf } from '../../release/serving.ts';
 import type { AdmitStep } from '../../release/state.ts';
 
@@ -33,7 +34,8 @@ function awaitInitialData(input: PhaseInput): PhasePlan<never> {
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
   const { active, latest } = input.desired;
-  const isDue = (active !== latest || servingOf(input.desired).idle !== undefined) && !isDatabaseHeld(input);
+  const isNew = active !== latest || hasNewRecreateRequest(input.desired);
+  const isDue = (isNew || servingOf(input.desired).idle !== undefined) && !isDatabaseHeld(input);
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
   if (isDue && serversMayDiffer(input)) return wait('wait until the database servers have the same values');

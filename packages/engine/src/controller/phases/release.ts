@@ -3,6 +3,7 @@
  * known good one. If one of them does not become ready, or is worse than its old version, the whole release is rolled back.
  */
 import type { Service } from '@holdfast/spec';
+import { schemaWarning } from '../../release/schema-warning.ts';
 import { isHeld, keepsOld, servingOf } from '../../release/serving.ts';
 import { sourceOf, type ReleaseStep } from '../../release/state.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
@@ -37,9 +38,30 @@ function outcomeOf(input: PhaseInput): ReleaseStep | undefined {
     ),
   ];
   if (reasons.length > 0 && canGoBack(input))
-    return { kind: 'roll-back', reason: reasons.join('; '), stuck: stuck.map(({ name }) => name) };
-  const isComplete = changed.every(({ state }) => state === 'complete') && !keepsOld(serving);
+    return {
+      kind: 'roll-back',
+      reason: [reasons.join('; '), ...caveats(input)].join('. '),
+      stuck: stuck.map(({ name }) => name),
+    };
+  const isComplete =
+    changed.every(({ state }) => state === 'complete') && !keepsOld(serving) && serving.closed === undefined;
   return isComplete && input.observed.router.state === 'ready' ? { kind: 'accept' } : undefined;
+}
+
+/** Returns what the user must know about an automatic rollback, in sentences without their full stop. */
+function caveats(input: PhaseInput): string[] {
+  const { active, accepted, recreation } = input.desired;
+  const hasStarted = ({ name }: Service): boolean =>
+    active?.templates[name] !== accepted?.templates[name] &&
+    input.observed.instances.some(
+      ({ service, template, waitsForCluster }) =>
+        service === name && template === active?.templates[name] && waitsForCluster !== true,
+    );
+  const warning = schemaWarning(changedServices(input).filter(hasStarted));
+  return [
+    ...(warning === undefined ? [] : [warning]),
+    ...(recreation?.isPending === true ? ['A corrected release needs --recreate again'] : []),
+  ];
 }
 
 /** A service that the release leaves alone neither holds it up nor rolls it back. */
@@ -54,8 +76,13 @@ function changedServices({ desired: { active, accepted } }: PhaseInput): Service
   });
 }
 
-/** If nothing is left of the last known good version, neither its instances nor its code, the new one keeps trying. */
-function canGoBack({ desired: { accepted }, observed }: PhaseInput): boolean {
+/**
+ * If nothing is left of the last known good version, neither its instances nor its code, the new one keeps trying.
+ * The same holds if a service that was replaced without overlap could not be started again.
+ */
+function canGoBack({ desired: { accepted, recreation }, observed }: PhaseInput): boolean {
+  if (recreation?.services.some((name) => observed.lacksCode?.accepted[name] !== undefined) === true)
+    return false;
   return (accepted?.app.services ?? []).some(
     ({ name }) =>
       observed.lacksCode?.accepted[name] === undefined ||

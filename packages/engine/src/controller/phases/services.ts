@@ -13,7 +13,8 @@ import {
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
-import { awaitsVerdict, servingOf, sideBySide } from '../../release/serving.ts';
+import { awaitsClosing, awaitsOldInstances, oldInstances } from './recreation.ts';
+import { awaitsVerdict, isClosed, servingOf, sideBySide } from '../../release/serving.ts';
 import { fromLastGood, planSideBySide } from '../../release/side-by-side.ts';
 import { countOf } from '../progress.ts';
 import { runningRequests, traffic } from './traffic.ts';
@@ -101,9 +102,14 @@ function planRevision(
     .filter((instance) => instance.service === name)
     .map((instance) => (isGivenUp(instance, input.tables[name]) ? { ...instance, hung: true } : instance));
   const lacking = lackingPart(service, input) ?? lackingCode(name, version, input);
-  const rollout = { ...rolloutOf(service, input), template, isHeld: lacking !== undefined };
+  const rollout = {
+    ...rolloutOf(service, input),
+    template,
+    isHeld: lacking !== undefined,
+    ...withoutOverlap(service, input),
+  };
   const due = dueSteps(service, rollout, own, input);
-  const hold = lacking !== undefined || isTableFirst(service, own, input);
+  const hold = lacking !== undefined || awaitsOldInstances(name, input) || isTableFirst(service, own, input);
   const steps = due.filter(
     (step) => step.kind !== 'start-instance' || !(hold || startsLostCode(step, input)),
   );
@@ -126,10 +132,22 @@ function rolloutOf(service: Service, input: PhaseInput): Omit<DesiredRollout, 't
     service: service.name,
     count: countOf(service, input),
     startsAtOnce: startsAtOnce(input.observed),
+    startsOneFirst: service.changesSchema === true,
     startWithin: service.health.start,
     leaveWithin: service.stateful?.drain ?? service.stop,
     stopWithin: stopWithin(service),
   };
+}
+
+/**
+ * The old instances of a closed service only finish their requests. They do not wait for a dependency, which may be closed too, and
+ * then waits for them.
+ */
+function withoutOverlap(service: Service, input: PhaseInput): Partial<DesiredRollout> {
+  const { name, stop } = service;
+  if (!isClosed(name, servingOf(input.desired)) || oldInstances(name, input).length === 0) return {};
+  const isHeld = awaitsClosing(name, input) || lackingCode(name, 'active', input) !== undefined;
+  return { replacement: 'recreate', leaveWithin: stop, isHeld };
 }
 
 const AWAITS_VERDICT = 'waits until the new version has all users';

@@ -9,6 +9,11 @@ import type { PhaseInput } from '../phase.ts';
 export function traffic(id: string, service: Service, input: PhaseInput): Traffic {
   // TCP connections may last forever, so the instance closes them itself when it is stopped.
   if (service.isTcp) return { drained: input.observed.serviceProxy?.state !== 'outdated', users: 0 };
+  // No instance could take the sessions of a closed service, so only its requests are waited for.
+  if (servingOf(input.desired).closed?.includes(service.name) === true) {
+    const requests = runningRequests({ id, service: service.name }, input.observed);
+    return { drained: requests === 0, users: requests };
+  }
   const owns = service.stateful?.handoff === true && input.tables[service.name]?.owners.includes(id);
   // While it is an owner, some of its sessions are not yet on enough other instances.
   return owns === true

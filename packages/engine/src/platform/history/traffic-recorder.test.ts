@@ -9,7 +9,7 @@ import { TrafficRecorder, type Traffic } from './traffic-recorder.ts';
 const at = (sample: number): number => 1_800_000_000_000 + sample * SAMPLE_INTERVAL;
 
 function counters(responses: number, errors = 0, worker = '1'): TrafficCounters {
-  return { worker, services: new Map([['web', { responses, errors, latency: 7 }]]) };
+  return { worker, services: new Map([['web', { responses, errors, rejected: 0, pages: 0, latency: 7 }]]) };
 }
 
 test('rates follow from the differences, and there is no latency without requests', () => {
@@ -41,7 +41,7 @@ test('only the last hour is kept, and a removed service is forgotten with it', (
   const recorder = new TrafficRecorder();
   const other = {
     worker: '1',
-    services: new Map([['api', { responses: 0, errors: 0, latency: 0, sessions: 3 }]]),
+    services: new Map([['api', { responses: 0, errors: 0, rejected: 0, pages: 0, latency: 0, sessions: 3 }]]),
   };
   for (let sample = 0; sample <= 400; sample += 1)
     recorder.record(at(sample), sample < 10 ? counters(0) : other);

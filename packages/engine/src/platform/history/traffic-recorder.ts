@@ -111,7 +111,6 @@ function slotOf(time: number): number {
   return (time / SAMPLE_INTERVAL) % SLOTS;
 }
 
-/** After a reload only the new worker's requests count, because the old one's last counters are gone. */
 function figuresOf(
   before: ServiceCounters | undefined,
   now: ServiceCounters,

@@ -25,7 +25,7 @@ export const LEAST_REQUESTS = 100;
  */
 const INCIDENT_MS = { beside: 10_000, alone: 40_000 } as const;
 /** The latest traffic decides whether a step may end, and a version that turns bad late must not hide behind its good minutes. */
-const LATEST_MS = { suspicion: 20_000, proof: 60_000 } as const;
+export const LATEST_MS = { suspicion: 20_000, proof: 60_000 } as const;
 /** The chance of so large a difference between equal versions is at most e to the minus this. */
 const EVIDENCE = { proof: 12, suspicion: 3 } as const;
 /** Fewer bad responses than this are no pattern. */
@@ -33,7 +33,7 @@ const LEAST_BAD = 3;
 /** One stray failure is forgiven after 20 requests. */
 const FEW_MARGIN = 0.05;
 /** This many requests show what is usual for a version. */
-const USUAL_REQUESTS = 20;
+export const USUAL_REQUESTS = 20;
 const BUSY_PER_SECOND = 5;
 
 export interface Comparison {
@@ -49,7 +49,7 @@ export interface Comparison {
   readonly suspicion: string | undefined;
 }
 
-type Finding = 'proof' | 'suspicion';
+export type Finding = 'proof' | 'suspicion';
 
 /** One symptom in one sample. `old` is the old version's count at the same time. */
 interface Row extends Count {
@@ -77,7 +77,7 @@ export function compareVersions(
     isAlone && servedPerSecond(settled, now, LATEST_MS.suspicion) < collapsedRate(earlier?.servedPerSecond);
   const findings = symptomsOf({ old, canary, isAlone, hasCollapsed }).map((symptom) => ({
     symptom,
-    finding: findingOf(symptom, rowsOf(symptom, samples, isAlone), symptom.old(old)),
+    finding: findingOf(symptom, rowsOf(symptom, samples, isAlone), symptom.old(old), true),
   }));
   const found = (kind: Finding): string | undefined =>
     findings.find(({ finding }) => finding === kind)?.symptom.describe();
@@ -90,6 +90,28 @@ export function compareVersions(
     worse: hasStopped(all, samples, now, old) ? figures : found('proof'),
     suspicion: didWorseOnFew(canary, old) ? figures : (found('suspicion') ?? outageIn(settled, samples, now)),
   };
+}
+
+/**
+ * Judges a whole release as a canary's last step is judged: the traffic during it stands for the new version, and that before it for
+ * the old one. No incident is forgiven, because it is the release itself that is in question.
+ * @param all the samples, oldest first, with the traffic as `canary`
+ * @param now on the clock of the samples
+ */
+export function compareWithBaseline(
+  all: readonly TrafficSample[],
+  now: number,
+  baseline: Baseline,
+): Finding | undefined {
+  const samples = withoutOutages(all);
+  const old = baseline.traffic;
+  const canary = combined(samples.map((one) => one.canary));
+  const hasCollapsed =
+    servedPerSecond(all, now, LATEST_MS.suspicion) < collapsedRate(baseline.servedPerSecond);
+  const findings = symptomsOf({ old, canary, isAlone: true, hasCollapsed }).map((symptom) =>
+    findingOf(symptom, rowsOf(symptom, samples, true), symptom.old(old), false),
+  );
+  return (['proof', 'suspicion'] as const).find((kind) => findings.includes(kind));
 }
 
 /** Failed requests count as served here, so that an outage beside a crawler does not look like a version that refuses everything. */
@@ -159,8 +181,16 @@ function rowsOf(symptom: Symptom, samples: readonly TrafficSample[], isAlone: bo
     .filter(({ of }) => of > 0);
 }
 
-/** @param usual the old version's count in this step and the earlier ones */
-function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Finding | undefined {
+/**
+ * @param usual the old version's count in this step and the earlier ones
+ * @param forgivesIncident see `INCIDENT_MS`
+ */
+function findingOf(
+  symptom: Symptom,
+  rows: readonly Row[],
+  usual: Count,
+  forgivesIncident: boolean,
+): Finding | undefined {
   if (sumOf(rows).bad < LEAST_BAD) return undefined;
   const latest = (ms: number): Row[] => rows.filter(({ at }) => (rows.at(-1)?.at ?? 0) - at < ms);
   // A version that nobody has seen fail is presumed to work.
@@ -177,7 +207,7 @@ function findingOf(symptom: Symptom, rows: readonly Row[], usual: Count): Findin
     );
   };
   const lasting = symptom.isProof
-    ? Math.max(evidenceIn(rows, true), evidenceIn(latest(LATEST_MS.proof), true))
+    ? Math.max(evidenceIn(rows, forgivesIncident), evidenceIn(latest(LATEST_MS.proof), forgivesIncident))
     : 0;
   if (lasting > EVIDENCE.proof) return 'proof';
   const recent = latest(LATEST_MS.suspicion);
