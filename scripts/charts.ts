@@ -84,9 +84,13 @@ const GLOBAL = {
         },
         waitSeconds: {
           type: 'integer',
-          description: 'How long the application may take until it is ready; 0: does not wait.',
+          description:
+            'How long the application may take until it is ready; 0: does not wait. The default is as long as the file allows.',
           minimum: 0,
-          maximum: 86_400,
+        },
+        recreate: {
+          type: ['string', 'number'],
+          description: 'Any new text makes this release one without overlap.',
         },
         deleteData: {
           type: 'boolean',

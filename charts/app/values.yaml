@@ -13,8 +13,11 @@ global:
       tag: ''
       digest: ''
       pullPolicy: IfNotPresent
-    # How long an installation or upgrade waits for readiness, in seconds, or 0 not to wait. Keep it below
-    # Helm's --timeout (300), which would abort without a reason.
-    waitSeconds: 270
+    # An installation or upgrade waits for readiness as long as the file allows, but Helm gives up after its own
+    # --timeout (5m). To set another limit in seconds, or 0 not to wait:
+    # waitSeconds: 600
+    # Any new text, such as the version, makes this release one without overlap, like `holdfast deploy --recreate`.
+    # It has no effect on later releases.
+    recreate: ''
     # Whether uninstalling also deletes the volumes and passwords.
     deleteData: false

@@ -40,3 +40,10 @@ capabilities: { drop: [ALL] }
 {{- define "app.file" -}}
 {{- omit .Values "global" | toYaml -}}
 {{- end -}}
+
+{{/* Not empty unless waitSeconds is 0. Without that value, the wait lasts as long as the file allows. */}}
+{{- define "app.waits" -}}
+{{- if or .Values.global.holdfast.waitSeconds (not (hasKey .Values.global.holdfast "waitSeconds")) -}}
+true
+{{- end -}}
+{{- end -}}

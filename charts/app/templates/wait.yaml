@@ -1,6 +1,6 @@
 {{- /* Helm 3 ignores an App's conditions, so this Job completes when the App is ready. */ -}}
 {{- with .Values.global.holdfast -}}
-{{- if .waitSeconds -}}
+{{- if include "app.waits" $ -}}
 {{- $name := printf "%s-wait" $.Release.Name -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -57,7 +57,9 @@ spec:
         onPodConditions: [{ type: DisruptionTarget, status: "True" }]
       - action: FailJob
         onExitCodes: { containerName: wait, operator: In, values: [1, 2] }
-  activeDeadlineSeconds: {{ add .waitSeconds 15 }}
+  {{- with .waitSeconds }}
+  activeDeadlineSeconds: {{ add . 15 }}
+  {{- end }}
   ttlSecondsAfterFinished: 3600
   template:
     metadata:
@@ -80,7 +82,9 @@ spec:
             - wait
             - --app-resource={{ $.Values.name }}
             - --namespace={{ $.Release.Namespace }}
-            - --timeout={{ .waitSeconds }}s
+            {{- with .waitSeconds }}
+            - --timeout={{ int . }}s
+            {{- end }}
             {{- /* The user imports the files after the installation, so it must end, and print the notes that say so. */}}
             {{- if and $.Release.IsInstall (default dict $.Values.database).initialData }}
             - --until-initial-data

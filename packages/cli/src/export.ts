@@ -16,7 +16,7 @@ export async function exportTo(
   context: CommandContext,
 ): Promise<number> {
   const exported = await exportApp(targetOf(options, context), { ...options, folder });
-  const { name, namespace = 'NAMESPACE', images } = exported;
+  const { name, namespace = 'NAMESPACE', images, timeout } = exported;
   // Helm takes a bare name for that of a chart in a repository.
   const chart = /^\.{0,2}\//.test(folder) ? folder : `./${folder}`;
   const cluster =
@@ -28,7 +28,7 @@ export async function exportTo(
       [
         `Wrote the chart of ${name} to ${folder}, with these images:`,
         ...Object.entries(images).map(([key, image]) => `  ${key}: ${image}`),
-        `Commit it, or install it: helm upgrade --install ${name} ${shellWord(chart)} --namespace ${namespace}${cluster}`,
+        `Commit it, or install it: helm upgrade --install ${name} ${shellWord(chart)} --namespace ${namespace}${cluster} --timeout ${timeout}`,
         ...(options.context === undefined ? [] : [TAKE_OVER]),
       ].join('\n'),
     );

@@ -11,21 +11,23 @@ import { durationOf } from './duration-option.ts';
 export interface WaitOptions extends CommonOptions {
   /** The name of the App. The default is the one that the file names. */
   readonly appResource?: string;
-  /** A duration such as `10m`. */
-  readonly timeout: string;
+  /** A duration such as `10m`. The default is as long as the App's spec allows. */
+  readonly timeout?: string;
   readonly untilInitialData?: boolean;
 }
 
 /** @returns 0 when the App is ready @throws OperationError when it stalls or is not ready in time */
 export async function wait(options: WaitOptions, context: CommandContext): Promise<number> {
   const { appResource, timeout, untilInitialData } = options;
-  const quit = AbortSignal.any([AbortSignal.timeout(durationOf('--timeout', timeout)), context.interrupted]);
+  const limits = timeout === undefined ? [] : [AbortSignal.timeout(durationOf('--timeout', timeout))];
+  const quit = AbortSignal.any([...limits, context.interrupted]);
   const {
     name,
     reason,
     lacksData = false,
   } = await waitForApp(targetOf(options, context), appResource, {
     quit,
+    hasOwnLimit: timeout === undefined,
     untilInitialData,
     onChange: (text) => print(context, text),
   });
@@ -33,7 +35,7 @@ export async function wait(options: WaitOptions, context: CommandContext): Promi
     throw new OperationError(
       context.interrupted.aborted
         ? `interrupted while waiting for ${name}: ${reason}`
-        : `${name} is not ready within ${timeout}: ${reason}`,
+        : `${name} is not ready within ${timeout ?? 'the time that its file allows'}: ${reason}`,
     );
   if (options.json === true) printJson(context, { name, ready: !lacksData });
   else print(context, lacksData ? `${name} waits for database.initialData` : `${name} is ready`);

@@ -16,6 +16,7 @@ import { EXPORT_HEADER, exportedChart, type ChartFiles } from './export/chart-te
 import { readDeployed, type Deployed } from './export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './export/secret-content.ts';
+import { helmTimeout, longestWait } from './longest-wait.ts';
 
 const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 
@@ -32,6 +33,8 @@ export interface Exported {
   readonly folder: string;
   /** The pinned images, by their key in the values. */
   readonly images: Readonly<Record<string, string>>;
+  /** The `--timeout` that Helm needs for this chart. */
+  readonly timeout: string;
 }
 
 /** @throws UserError before anything is written, for a secret, an image without a digest, or a folder with other content */
@@ -49,14 +52,21 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   const mounted = await readMountedFiles(file);
   refuseSecrets({ spec, mounted, uploads: bundle.files });
   const folder = resolve(target.cwd, request.folder);
-  await writeChart(folder, exportedChart(await readChart(APP_CHART), bundle, holdfast));
+  const waitSeconds = longestWait(file.app);
+  await writeChart(folder, exportedChart(await readChart(APP_CHART), bundle, holdfast, waitSeconds));
   for (const note of [...notesForCluster(file.app), ...initialDataAdvice(file.app), ...notes])
     target.notify(`warning: ${note}`);
   for (const path of new Set(mounted.map(({ file: named }) => named)))
     target.notify(
       `warning: the chart contains ${path} unencrypted; commit it only if that file has no secret`,
     );
-  return { name, ...defined({ namespace: cluster?.namespace }), folder, images };
+  return {
+    name,
+    ...defined({ namespace: cluster?.namespace }),
+    folder,
+    images,
+    timeout: helmTimeout(waitSeconds),
+  };
 }
 
 /** Adds what `deploy` adds to the file's spec. */

@@ -1,13 +1,16 @@
 /** Waits for an App to become ready. It needs permission to get that one App, and nothing else. */
-import { OperationError, pollUntil } from '@holdfast/base';
+import { OperationError, orUndefined, pollUntil, UserError } from '@holdfast/base';
 import { onPlatform, type Target } from '@holdfast/client';
 import { awaitsInitialData } from '@holdfast/client/database';
 import { isForbidden, KubeUnreachable, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
+import { appFromData } from '@holdfast/spec/parse';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { readinessOf, type Readiness } from '../platform/observe/readiness.ts';
 import { requireAppType, type AppRef } from './app-access.ts';
 import { connectCluster, connectFromPod, findClusterApp } from './connection.ts';
 import { statusOfApp } from './app-status.ts';
+import { helmTimeout, longestWait } from './longest-wait.ts';
+import { unadoptedRelease } from '../platform/state/helm-release.ts';
 
 /** The polling interval, in ms. */
 const PACE = 500;
@@ -25,11 +28,15 @@ async function readiness(
   client: KubeClient,
   ref: AppRef,
   { quit, rbacSettled }: Deadlines,
-): Promise<Readiness & { readonly lacksData?: boolean }> {
+): Promise<Readiness & { readonly lacksData?: boolean; readonly spec?: unknown }> {
   try {
     const object = await client.get<AppObject>(RESOURCE_TYPES.App, ref, quit).catch(requireAppType);
     if (object !== undefined)
-      return { ...readinessOf(object), lacksData: awaitsInitialData(statusOfApp(object)) };
+      return {
+        ...readinessOf(object),
+        lacksData: awaitsInitialData(statusOfApp(object)),
+        spec: unadoptedRelease(object)?.spec ?? object.spec,
+      };
     return { state: 'waiting', message: `there is no App ${ref.name} in ${ref.namespace} yet` };
   } catch (error) {
     if (quit.aborted) return { state: 'waiting', message: 'its App was being read' };
@@ -39,10 +46,17 @@ async function readiness(
   }
 }
 
+/** The controller reports an invalid spec, which takes no time. */
+function secondsFor(spec: unknown): number {
+  return longestWait(orUndefined(() => appFromData(spec), UserError) ?? { services: [] });
+}
+
 export interface WaitRequest {
   readonly quit: AbortSignal;
   /** Receives each new reason why the App is not ready. */
   readonly onChange: (reason: string) => void;
+  /** Also stop when the time that the App's spec allows is over. */
+  readonly hasOwnLimit?: boolean;
   /** Also stop when a new database waits for its initial data, which the caller cannot import. */
   readonly untilInitialData?: boolean | undefined;
 }
@@ -57,19 +71,34 @@ export interface WaitRequest {
 export async function waitForApp(
   target: Target,
   named: string | undefined,
-  { quit, onChange, untilInitialData = false }: WaitRequest,
+  { quit: interrupted, onChange, hasOwnLimit = false, untilInitialData = false }: WaitRequest,
 ): Promise<{ readonly name: string; readonly reason?: string; readonly lacksData?: boolean }> {
   const { client, namespace } = await onPlatform(target, {
     machine: () => connectFromPod(target),
     cluster: () => connectCluster(target),
   });
   const name = named ?? (await findClusterApp(target, { client, namespace })).ref.name;
+  const overdue = new AbortController();
+  const quit = AbortSignal.any([interrupted, overdue.signal]);
+  let limit: NodeJS.Timeout | undefined;
   const deadlines = { quit, rbacSettled: AbortSignal.timeout(RBAC_DELAY) };
   let reason = '';
   const outcome = async (): Promise<{ lacksData: boolean } | false> => {
-    const { state, message, lacksData = false } = await readiness(client, { namespace, name }, deadlines);
+    const {
+      state,
+      message,
+      lacksData = false,
+      spec,
+    } = await readiness(client, { namespace, name }, deadlines);
     if (state === 'stalled') throw new OperationError(message);
     if (state === 'ready' || (lacksData && untilInitialData)) return { lacksData };
+    if (hasOwnLimit && limit === undefined && spec !== undefined) {
+      const seconds = secondsFor(spec);
+      onChange(
+        `${name} may take up to ${seconds / 60} minutes. To wait that long, Helm needs --timeout ${helmTimeout(seconds)}`,
+      );
+      limit = setTimeout(() => overdue.abort(), seconds * 1_000).unref();
+    }
     if (message !== reason) onChange(message);
     reason = message;
     return false;

@@ -134,7 +134,14 @@ for (const version of HELMS) {
     const job = only(objects, 'Job');
     assert.match(job.metadata.annotations?.['helm.sh/hook'] ?? '', /post-install,post-upgrade/);
     const args = valueAt(podIn(job), 'containers', '0', 'args');
-    assert.deepEqual(args, ['wait', '--app-resource=shop', '--namespace=space', '--timeout=270s']);
+    assert.deepEqual(args, ['wait', '--app-resource=shop', '--namespace=space']);
+    assert.equal(valueAt(job, 'spec', 'activeDeadlineSeconds'), undefined);
+    const limited = template(version, 'app', {
+      ...SMALL,
+      global: { holdfast: { waitSeconds: 900, recreate: 'v2' } },
+    });
+    assert.equal(valueAt(podIn(only(limited, 'Job')), 'containers', '0', 'args', '3'), '--timeout=900s');
+    assert.equal(only(limited, 'App').metadata.annotations?.['holdfast.dev/recreate'], 'v2');
     assert.deepEqual(only(objects, 'Role')['rules'], [
       { apiGroups: ['holdfast.dev'], resources: ['apps'], resourceNames: ['shop'], verbs: ['get'] },
     ]);

@@ -22,9 +22,14 @@ const UPLOAD_ANNOTATIONS = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
 };
 
-export function exportedChart(chart: ChartFiles, { spec, files }: Bundle, holdfast: ImageParts): ChartFiles {
+export function exportedChart(
+  chart: ChartFiles,
+  { spec, files }: Bundle,
+  holdfast: ImageParts,
+  waitSeconds: number,
+): ChartFiles {
   const defaults = valueAt(parse(chart['values.yaml'] ?? ''), 'global', 'holdfast') as { image: object };
-  const global = { holdfast: { ...defaults, image: { ...defaults.image, ...holdfast } } };
+  const global = { holdfast: { ...defaults, image: { ...defaults.image, ...holdfast }, waitSeconds } };
   return {
     ...chart,
     'values.yaml': `${EXPORT_HEADER}\n${toYaml({ ...spec, global })}`,
