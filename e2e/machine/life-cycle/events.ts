@@ -61,6 +61,7 @@ async function goBack(
   await meanwhile();
   await owner.untilArchived();
   await owner.advised(line(time));
+  instancesAreReplaced(owner);
   owner.model.data = data;
 }
 

@@ -30,3 +30,4 @@ export {
   type Promoted,
 } from '../src/site/promotion.ts';
 export { beginFollowing, compareSite, planFollow, siteReport, type SiteReport } from '../src/site/replica.ts';
+export { describeRestarts, type Restarts } from '../src/backup/restarts.ts';

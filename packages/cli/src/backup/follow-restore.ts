@@ -1,5 +1,6 @@
 import { sleep } from '@holdfast/base';
 import { connect } from '@holdfast/client';
+import type { AppStatus } from '@holdfast/engine/status';
 import type { Rollout } from '@holdfast/kubernetes/deploy';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { followRollout } from '../display/follow-rollout.ts';
@@ -15,6 +16,13 @@ export async function followRestore(
 ): Promise<number> {
   const client = await connect(targetOf(options, context));
   await sleep(notice, context.interrupted);
-  const rollout: Rollout = { name: '', generation: 0, pace: client.pace, status: () => client.status() };
+  // The requests that a restore has cost are not those of a release.
+  const status = async (): Promise<AppStatus | undefined> => {
+    const found = await client.status();
+    if (found === undefined) return undefined;
+    const { lastRelease: _, ...rest } = found;
+    return rest;
+  };
+  const rollout: Rollout = { name: '', generation: 0, pace: client.pace, status };
   return followRollout(rollout, { ...options, wait: true, timeout: '1h' }, context);
 }

@@ -5,6 +5,7 @@ import { EXIT_FAILED, UserError } from '@holdfast/base';
 import { counted, timeText } from '@holdfast/base/text';
 import { connect, onPlatform, targetFlags } from '@holdfast/client';
 import {
+  describeRestarts,
   flagsOfCopy,
   planRestore,
   planSecrets,
@@ -27,6 +28,7 @@ import {
   describeVolumes,
   inexactResult,
 } from './describe-restore.ts';
+import { restartAfterRestore } from './restart-after-restore.ts';
 
 export interface RestoreOptions extends KeyOptions {
   readonly to?: string;
@@ -42,6 +44,8 @@ export interface RestoreOptions extends KeyOptions {
   readonly from?: string;
   readonly endpoint?: string;
   readonly region?: string;
+  /** False leaves the services running with what they have in memory. */
+  readonly restart?: boolean;
   readonly yes?: boolean;
 }
 
@@ -54,10 +58,17 @@ export async function restore(options: RestoreOptions, context: CommandContext):
   using progress = new StepProgress(context);
   const request = { ...options, identities: await readIdentities(options, context) };
   const planned = await planRestore(progress.targetOf(options), to, request, progress.show);
-  const { plan, volumes, notes, isRebuild } = planned;
+  const { plan, volumes, notes, restarts, isRebuild } = planned;
+  const restartNotes = options.restart === false ? [] : describeRestarts(restarts);
   progress.pause();
   const isCopy = options.into !== undefined;
-  for (const line of [...describePlan(plan, isCopy), ...describeVolumes(volumes, plan), ...notes]) say(line);
+  for (const line of [
+    ...describePlan(plan, isCopy),
+    ...describeVolumes(volumes, plan),
+    ...notes,
+    ...restartNotes,
+  ])
+    say(line);
   if (options.yes !== true && losesSomething(planned, isCopy)) await requireConsent(context);
 
   const finished = await recordRestore(planned.apply(progress.show), plan.time, async (event) => {
@@ -67,6 +78,9 @@ export async function restore(options: RestoreOptions, context: CommandContext):
   progress.pause();
   for (const line of [...describeResult(finished, planned, options), ...describeCaveats(finished, options)])
     say(line);
+  const reasons = { isDeclined: options.restart === false, migrationsHeld: finished.migrationsHeld };
+  const restarted = await restartAfterRestore(restarts, reasons, progress.targetOf(options), say);
+  progress.pause();
   if (options.json === true)
     printJson(context, {
       time: plan.time,
@@ -77,7 +91,7 @@ export async function restore(options: RestoreOptions, context: CommandContext):
     });
   return exitCodeOf(
     { ...plan, inexact: finished.inexact },
-    isRebuild && !isCopy ? await start(options, context) : 0,
+    isRebuild && !isCopy ? await start(options, context) : restarted,
   );
 }
 
@@ -173,7 +187,8 @@ export function heldNote(options: RestoreOptions): string {
 
 /** The result has been printed, so whatever starting prints goes to stderr. */
 export function start(options: RestoreOptions, context: CommandContext): Promise<number> {
-  const { json, ...where } = options;
+  // The option of the same name means something else to `up`.
+  const { json, restart: _, ...where } = options;
   const output = json === true ? { ...context, stdout: context.stderr } : context;
   return onPlatform(
     { context: options.context },

@@ -84,6 +84,7 @@ export function addRestore(add: AddCommand): void {
     .option('--table <name>', 'recover only this table, under another name')
     .option('--as <name>', 'with --table: that name (default: NAME_restored)')
     .option('--skip-volumes', 'restore only the database, and leave the volumes as they are')
+    .option('--no-restart', 'leave the services running, with whatever they have in memory')
     .option('--secrets', 'restore only the secrets and the backup key, and leave the data as it is')
     .option('--into <place>', 'make a staging copy in another folder, or on a cluster in another namespace')
     .option(

@@ -21,6 +21,7 @@ import type { BackupAccess, ShowProgress } from './backup-access.ts';
 import type { Rebuild, RebuildRequest } from './rebuild.ts';
 import { ownKeysNote } from './copied-keys.ts';
 import { continueLedger, lostSinceCheckpoints, type LostReceipts } from './continue-ledger.ts';
+import { NO_RESTARTS, restartsAfter, type Restarts } from './restarts.ts';
 import { missingSecrets, neededValues, unsetSecretsWarning } from './saved-secrets.ts';
 import { undoesMigration } from './undone-migrations.ts';
 
@@ -32,6 +33,8 @@ export interface PlannedRestore {
   readonly notes: readonly string[];
   /** A stopped or new installation has to be started afterwards. */
   readonly isRebuild: boolean;
+  /** The services that the caller has to restart afterwards. */
+  readonly restarts: Restarts;
   apply(progress: ShowProgress): Promise<FinishedRestore>;
 }
 
@@ -89,6 +92,7 @@ export async function planRestore(
     volumes,
     notes: notes.filter((note) => note !== undefined),
     isRebuild: true,
+    restarts: NO_RESTARTS,
     async apply(show) {
       const { undo, undoTarget, ledger, inexact, prepared } = await rebuild.restore(
         { source, plan, volumes, holdsMigrations },
@@ -243,6 +247,7 @@ async function planInPlace(
       `${running} keep running. What they write until the swap is undone too, and their connections are closed once.`,
     ],
     isRebuild: false,
+    restarts: restartsAfter(access.app, volumes),
     async apply(show) {
       const restored = await access.run('restore', { source, plan, volumes, holdsMigrations }, show);
       const { undo, undoTarget, replaced, isHeld = holdsMigrations, inexact, prepared } = restored;
