@@ -11,10 +11,13 @@ import { reportUnfinished } from './display/follow-rollout.ts';
 import { follow, followRelease } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
+import { printReleaseReport } from './display/release-report.ts';
 
 export interface ChangeOptions extends CommonOptions {
   /** False returns as soon as the change has been requested. */
   readonly wait: boolean;
+  /** Only for `restart`: the old instances stop before the new ones start. */
+  readonly recreate?: boolean;
 }
 
 /** Takes arguments such as `login=3 community=4`. */
@@ -31,12 +34,17 @@ export async function scale(
 }
 
 export function restart(service: string, options: ChangeOptions, context: CommandContext): Promise<number> {
-  return perform(restartOperation(service), { about: [service] }, options, context);
+  return perform(
+    restartOperation(service, options.recreate),
+    { about: [service], isRelease: true },
+    options,
+    context,
+  );
 }
 
 async function perform(
   operation: Operation<AppStatus | undefined>,
-  scope: Pick<ChangeRequest, 'about' | 'counts'>,
+  scope: Pick<ChangeRequest, 'about' | 'counts' | 'isRelease'>,
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<number> {
@@ -50,6 +58,8 @@ export interface ChangeRequest {
   readonly send: () => Promise<AppStatus | undefined>;
   /** The services that the change affects. The default is all of them. */
   readonly about?: readonly string[];
+  /** It may bring new code, so what users saw is reported and judged. */
+  readonly isRelease?: boolean;
   /** The requested instance counts, by service. */
   readonly counts?: Readonly<Record<string, number>>;
 }
@@ -60,7 +70,8 @@ export async function change(
   context: CommandContext,
   request: ChangeRequest,
 ): Promise<number> {
-  const { send, about } = request;
+  const { client, send, about, isRelease = false } = request;
+  const earlier = isRelease ? (await client.status())?.lastRelease : undefined;
   const first = await send();
   const status = options.wait ? await followChange(request, first, options, context) : first;
   if (options.json === true) printJson(context, status);
@@ -70,7 +81,9 @@ export async function change(
     print(context, superseded, 'stderr');
     return EXIT_FAILED;
   }
-  if (isDone(status, about) && !isRolledBack(status, request)) return 0;
+  const own = { earlier, wayBack: `see why: holdfast logs${targetFlags(options)}` };
+  const code = isRelease ? printReleaseReport(status, own, context) : 0;
+  if (isDone(status, about) && !isRolledBack(status, request)) return code;
   return reportUnfinished('change', describeProblems(status, options), options, context);
 }
 

@@ -16,6 +16,8 @@ import { durationOf } from './duration-option.ts';
 
 export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: boolean };
 
+export type ReleaseOptions = FollowOptions & Pick<DeployRequest, 'recreate'>;
+
 /** How long a smoke request is retried while there is no response. */
 const SMOKE_TIMEOUT = '30s';
 
@@ -63,17 +65,21 @@ async function smokeTest(options: DeployOptions, context: CommandContext): Promi
 /** @param changes arguments such as `login=registry.example/login:2` */
 export async function release(
   changes: readonly string[],
-  options: FollowOptions,
+  options: ReleaseOptions,
   context: CommandContext,
 ): Promise<number> {
   durationOf('--timeout', options.timeout);
   const images = Object.fromEntries(changes.map(parseChange));
-  return followRollout(await releaseImages(targetOf(options, context), images), options, context);
+  return followRollout(
+    await releaseImages(targetOf(options, context), images, options.recreate),
+    options,
+    context,
+  );
 }
 
-export async function rollback(options: FollowOptions, context: CommandContext): Promise<number> {
+export async function rollback(options: ReleaseOptions, context: CommandContext): Promise<number> {
   durationOf('--timeout', options.timeout);
-  return followRollout(await rollBack(targetOf(options, context)), options, context);
+  return followRollout(await rollBack(targetOf(options, context), options.recreate), options, context);
 }
 
 function parseChange(change: string): [service: string, image: string] {

@@ -7,7 +7,7 @@ import { describeProblems } from '@holdfast/client';
 import { schemaHint } from './operations/schema-hint.ts';
 import type { NamedPhasePlan } from '@holdfast/engine';
 import { componentOfStep, describeStep } from '@holdfast/engine/platform';
-import type { AppStatus, Status } from '@holdfast/engine/status';
+import type { AppStatus, ReleaseReport, Status } from '@holdfast/engine/status';
 import { LocalApp } from '@holdfast/machine';
 import type { RunningApplication } from '@holdfast/machine/daemons';
 import { AWAITS_RESTART } from '@holdfast/mariadb-ha/status';
@@ -17,6 +17,7 @@ import { printBackupWarnings } from './display/backup-warnings.ts';
 import { follow, followRelease } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
+import { printReleaseReport } from './display/release-report.ts';
 import { painter, type Paint } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
 import { followFirstStart } from './display/follow-first-start.ts';
@@ -26,6 +27,8 @@ export interface UpOptions extends CommonOptions {
   readonly dryRun?: boolean;
   /** Replaces all instances of a running application as part of the release, so that they load new code. */
   readonly restart?: boolean;
+  /** Stops the old instances of every changed service before a new one starts. */
+  readonly recreate?: boolean;
 }
 
 interface UpCall {
@@ -38,6 +41,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
   const local = await LocalApp.load(targetOf(options, context));
   const call = { local, options, context };
   if (options.dryRun === true) return showPlan(call);
+  await local.requestRecreate(options.recreate === true);
   if (options.detach === true) return detached(call);
   // The controller is two thirds of all modules, so `--detach` does not load it in this process as well.
   const { runApplication } = await withSmallHeap(import('./lazy/running-application.ts'));
@@ -46,7 +50,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
 }
 
 async function showPlan({ local, options, context }: UpCall): Promise<number> {
-  const phases = await local.plan();
+  const phases = await local.plan(options.recreate === true);
   if (options.json === true) printJson(context, phases);
   else print(context, renderPlan(phases, painter(context.stdout)));
   return 0;
@@ -104,11 +108,11 @@ async function detached(call: UpCall): Promise<number> {
 
 async function applyToRunning(call: UpCall): Promise<number> {
   const { local, options, context } = call;
-  const release = await local.apply(options.restart === true);
+  const { release, earlierReport } = await local.apply(options.restart === true, options.recreate === true);
   const status = await followUp(call, () => local.status(), { release });
   if (options.json !== true && status !== undefined && isActive(status))
     print(context, describeApplied(options, status.state === 'ready'), 'stderr');
-  return report(status, call);
+  return report(status, call, earlierReport);
 }
 
 function followUp(
@@ -152,7 +156,14 @@ function nextCommands({ database }: Status, { app }: UpOptions): string {
     : watch;
 }
 
-async function report(found: Status | undefined, { local, options, context }: UpCall): Promise<number> {
+/** @param earlier the report of the release before this command */
+async function report(found: Status | undefined, call: UpCall, earlier?: ReleaseReport): Promise<number> {
+  const code = await reportState(found, call);
+  const wayBack = 'restore the previous code and file, then: holdfast up --detach --restart';
+  return Math.max(code, printReleaseReport(found, { earlier, wayBack }, call.context));
+}
+
+async function reportState(found: Status | undefined, { local, options, context }: UpCall): Promise<number> {
   if (found === undefined)
     throw new OperationError('the controller has not reported a status; see .holdfast/logs/controller.log');
   const status = await settleBackup(found, options, context);

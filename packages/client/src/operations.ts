@@ -21,8 +21,11 @@ export function scaleOperation(counts: Readonly<Record<string, number>>): Operat
 }
 
 /** A user's restart is a release, because on a machine it loads whatever code the folder has now. */
-export function restartOperation(service: string): Operation<AppStatus | undefined> {
-  return { command: `restart ${service}`, run: (client) => client.restart(service, true) };
+export function restartOperation(service: string, recreates = false): Operation<AppStatus | undefined> {
+  return {
+    command: `restart ${service}${recreates ? ' --recreate' : ''}`,
+    run: (client) => client.restart(service, true, recreates),
+  };
 }
 
 /** Without a server's name it promotes the standby, and never turns into a forced choice that discards writes. */

@@ -78,3 +78,21 @@ for (const code of ['failing', 'unmigrated'] as const)
     await using blind = await released(code, Infinity, false);
     assert.deepEqual((await afterFailure(blind)).toSorted(), [code, 'old'].toSorted());
   });
+
+test('a release without overlap has none, wherever its controller is killed', async () => {
+  for (let killAfter = 0, writes = Infinity; killAfter <= writes; killAfter += 1) {
+    await using machine = new SimulatedMachine(app);
+    await machine.run(12);
+    await machine.release('good', 'request');
+    Object.assign(machine, { writes: 0, killAfter });
+    await machine.run(30);
+    if (killAfter === 0) writes = machine.writes;
+    assert.deepEqual(
+      [running(machine), machine.status?.state, machine.hadOverlap],
+      [all('good'), 'ready', false],
+      `killed after step ${killAfter}`,
+    );
+  }
+  await using rolling = await released('good');
+  assert.ok(rolling.hadOverlap);
+});

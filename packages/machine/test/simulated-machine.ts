@@ -31,6 +31,10 @@ export class SimulatedMachine {
   readonly instances = new Map<string, Instance>();
   /** The broken variant starts instances without looking at the folder. */
   noticesCode = true;
+  /** Whether an instance has ever started beside one with other code. */
+  hadOverlap = false;
+  /** The request of `up --recreate`, which every controller reads. */
+  #recreate: string | undefined;
   #folder: { code: Code; at: number } = { code: 'old', at: 0 };
   #now = Date.now();
   #stored = JSON.stringify({ scale: {}, restarts: {} });
@@ -49,9 +53,10 @@ export class SimulatedMachine {
   }
 
   /** As `git pull && holdfast up --restart` does. */
-  async release(code: Code): Promise<void> {
+  async release(code: Code, recreate?: string): Promise<void> {
     this.#folder = { code, at: (this.#now += 1) };
-    await (await this.#controller()).want(this.#app, { hasNewCode: true });
+    this.#recreate = recreate;
+    await (await this.#controller()).want(this.#app, { hasNewCode: true, recreate });
   }
 
   async scale(service: string, count: number): Promise<void> {
@@ -99,7 +104,7 @@ export class SimulatedMachine {
       save: (state) => write(() => (this.#stored = JSON.stringify(state))),
     });
     await controller.store.open();
-    await controller.want(this.#app);
+    await controller.want(this.#app, { recreate: this.#recreate });
     this.#running = { controller, stop, ended: controller.run(stop.signal) };
     return controller;
   }
@@ -182,6 +187,7 @@ export class SimulatedMachine {
     const { code } = this.#folder;
     const id = `${service}-${ordinal}`;
     const now = this.#now;
+    this.hadOverlap ||= this.instances.values().some((one) => one.state !== 'dead' && one.code !== code);
     this.started.add(`${service} ${code}`);
     const fresh = { host: 'here', port: 1, failures: 0, hung: false, signalled: false, failed: false };
     const template = templates[service] ?? '';

@@ -24,4 +24,7 @@ export function withEnvironment(command: Command): Command {
 /** A command with this first argument takes it as `--environment`. */
 export const ENVIRONMENT_ARGUMENT = ['[environment]', "one of the file's environments"] as const;
 
+export const RECREATE =
+  'stop the old instances before new ones start; meanwhile requests wait or get the maintenance page';
+
 export const NO_WAIT = 'return as soon as the change is requested';

@@ -1,12 +1,11 @@
 /** Defines the commands that deploy an application to a cluster and change its version. */
 import type { Command } from 'commander';
 import type { AddCommand } from '../command.ts';
-import type { DeployOptions } from '../deploy.ts';
-import type { FollowOptions } from '../display/follow-rollout.ts';
+import type { DeployOptions, ReleaseOptions } from '../deploy.ts';
 import type { ExportOptions } from '../export.ts';
 import type { RenderOptions } from '../render.ts';
 import type { WaitOptions } from '../wait.ts';
-import { ENVIRONMENT_ARGUMENT, NO_WAIT, onCluster, withEnvironment } from './define.ts';
+import { ENVIRONMENT_ARGUMENT, NO_WAIT, onCluster, RECREATE, withEnvironment } from './define.ts';
 import { withoutCluster } from './without-cluster.ts';
 
 export function addDeploy(add: AddCommand): void {
@@ -47,7 +46,7 @@ export function addDeploy(add: AddCommand): void {
     );
   withoutCluster(render, 'it reads no cluster. To compare with one: holdfast diff --context NAME');
   following(
-    add<FollowOptions>(
+    add<ReleaseOptions>(
       'release',
       'roll out new images and follow the rollout',
       async (c, o, changes) => (await import('../deploy.ts')).release(changes, o, c),
@@ -55,7 +54,7 @@ export function addDeploy(add: AddCommand): void {
     ),
   ).argument('<service=image...>', 'such as login=registry.example/login:2, or migrations=IMAGE');
   following(
-    add<FollowOptions>(
+    add<ReleaseOptions>(
       'rollback',
       'go back to the previous release that was ready',
       async (c, o) => (await import('../deploy.ts')).rollback(o, c),
@@ -69,11 +68,12 @@ export function addDeploy(add: AddCommand): void {
   )
     .option('--app-resource <name>', 'the name of the App (default: the one in holdfast.yaml)')
     .option('--until-initial-data', 'also succeed once a new database waits for database.initialData')
-    .option('--timeout <time>', 'how long to wait', '10m');
+    .option('--timeout <time>', 'how long to wait (default: as long as its file allows)');
 }
 
 function following(command: Command): Command {
   return onCluster(command)
+    .option('--recreate', RECREATE)
     .option('--timeout <time>', 'how long to follow the rollout', '1h')
     .option('--no-wait', NO_WAIT);
 }

@@ -6,7 +6,7 @@ import type { Shell } from '../completion.ts';
 import type { InitOptions } from '../init.ts';
 import type { InstallServiceOptions } from '../install-service.ts';
 import type { UpOptions } from '../up.ts';
-import { onCluster } from './define.ts';
+import { onCluster, RECREATE } from './define.ts';
 import { withoutCluster } from './without-cluster.ts';
 
 export function addSetup(add: AddCommand): void {
@@ -65,6 +65,7 @@ export function addLocal(add: AddCommand): void {
     'it runs the application on this machine. For a cluster: holdfast deploy --context NAME',
   )
     .option('--restart', 'also replace every instance of a running application, to load new code')
+    .option('--recreate', RECREATE)
     .option('-d, --detach', 'return once everything is up, and keep it running in the background')
     .option('--dry-run', 'print the plan and change nothing');
   onCluster(

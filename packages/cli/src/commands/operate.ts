@@ -10,7 +10,7 @@ import type { OpenOptions } from '../open.ts';
 import type { PromoteOptions } from '../rollout.ts';
 import type { RunCommandOptions } from '../run.ts';
 import type { StatusOptions } from '../status.ts';
-import { NO_WAIT, onCluster } from './define.ts';
+import { NO_WAIT, onCluster, RECREATE } from './define.ts';
 
 export function addOperate(addCommand: AddCommand): void {
   const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
@@ -48,6 +48,7 @@ export function addOperate(addCommand: AddCommand): void {
     { examples: ['restart login'] },
   )
     .argument('<service>')
+    .option('--recreate', RECREATE)
     .option('--no-wait', NO_WAIT);
   add<ExplainOptions>(
     'explain',

@@ -11,6 +11,7 @@ import { followRelease } from './follow.ts';
 import { printBackupWarnings } from './backup-warnings.ts';
 import { print, printJson } from './output.ts';
 import { Progress } from './progress.ts';
+import { printReleaseReport } from './release-report.ts';
 import { painter } from './render-status.ts';
 import { followFirstStart } from './follow-first-start.ts';
 
@@ -59,7 +60,11 @@ export async function followRollout(
     const code = report(status && (await settleBackup(status, options, context)), options, context);
     if (code !== 0 && status !== undefined)
       for (const text of (await rollout.healthOutput?.(status)) ?? []) print(context, text, 'stderr');
-    return code;
+    const own = {
+      earlier: rollout.earlierReport,
+      wayBack: `take the cluster back: holdfast rollback${targetFlags(options)}`,
+    };
+    return Math.max(code, printReleaseReport(status, own, context));
   } finally {
     clearTimeout(reminder);
   }

@@ -1,7 +1,7 @@
 /** Polls the status and shows progress. */
 import { OperationError, sleep } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
-import { untilOldUsersLeave } from '../operations/readiness.ts';
+import { untilJudged, untilOldUsersLeave } from '../operations/readiness.ts';
 import type { AppStatus } from '@holdfast/engine/status';
 import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';
@@ -52,7 +52,7 @@ export function followRelease(
   return follow(async () => {
     const status = await look();
     if (status === undefined) return undefined;
-    if (status.release === (own ??= status.release)) return untilOldUsersLeave(status);
+    if (status.release === (own ??= status.release)) return untilJudged(untilOldUsersLeave(status));
     const next = `holdfast status --watch${settings.progress.flags}`;
     throw new OperationError(`another release has replaced this one. To follow it: ${next}`);
   }, settings);

@@ -62,6 +62,18 @@ export function untilOldUsersLeave(status: AppStatus): AppStatus {
     : { ...status, state: 'changing', waiting: waits };
 }
 
+/** A release is not over for its command while the verdict on its traffic is open. */
+export function untilJudged(status: AppStatus): AppStatus {
+  if (status.state !== 'ready' || status.lastRelease?.state !== 'watching') return status;
+  const waiting = [
+    {
+      part: status.name,
+      reason: 'some requests have failed, so its traffic is watched for a few more seconds',
+    },
+  ];
+  return { ...status, state: 'changing', waiting };
+}
+
 function componentReadiness(
   { name, state, problem, isReady, whenReady }: Component,
   { waiting }: AppStatus,

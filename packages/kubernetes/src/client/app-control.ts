@@ -29,6 +29,7 @@ import {
 } from './app-status.ts';
 import type { ClusterApp } from './connection.ts';
 import { explainUser } from './explain-user.ts';
+import { recreateRequest } from './recreate-request.ts';
 import { retryMigrations } from './retry-migrations.ts';
 
 /** The polling interval for an App, in ms. */
@@ -81,10 +82,11 @@ export class ClusterControl implements ApplicationControl {
     return this.status();
   }
 
-  async restart(service: string): Promise<AppStatus> {
+  async restart(service: string, _isRelease?: boolean, recreates = false): Promise<AppStatus> {
     const { client, ref } = this.#app;
+    const recreate = recreates ? await recreateRequest(this.#app) : undefined;
     const before = await changeApp(client, ref, (object) => ({
-      annotations: restartAnnotations(object, changeable(object), service),
+      annotations: restartAnnotations(object, changeable(object), service, recreate),
     }));
     const found = statusOfApp(before).services.find(({ name }) => name === service);
     const instances = found?.instances.map(podUidOf) ?? [];

@@ -50,7 +50,13 @@ const NOTHING: Omit<Status, 'name'> = {
 
 /** Returns the status without the fields that only the App resource has. */
 function reported({ status }: AppObject): Partial<Status> {
-  const { observedGeneration: _, conditions: _conditions, stalledBecause: _stall, ...detail } = status ?? {};
+  const {
+    observedGeneration: _,
+    observedRecreate: _recreate,
+    conditions: _conditions,
+    stalledBecause: _stall,
+    ...detail
+  } = status ?? {};
   return allUnquoted(detail);
 }
 

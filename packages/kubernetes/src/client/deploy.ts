@@ -28,6 +28,7 @@ import { removeOldFiles, tieToApp, uploadFiles } from './deploy/upload-files.ts'
 import { warnOfBalancer } from './doctor/balancer-check.ts';
 import { requireVolumes } from './doctor/volume-checks.ts';
 import { checkSecrets } from './deploy/check-secrets.ts';
+import { recreateRequest } from './recreate-request.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { initialDataHold } from './deploy/new-database.ts';
 
@@ -43,6 +44,8 @@ export interface DeployRequest {
   readonly copyLogin?: boolean | undefined;
   /** Allows a first push to a repository that may be public. */
   readonly allowPublic?: boolean;
+  /** Stops the old instances of every changed service before a new one starts. */
+  readonly recreate?: boolean;
   readonly restore?: RestoreDeployment;
 }
 
@@ -156,7 +159,11 @@ export async function previewDeploy(target: Target, request: DeployRequest): Pro
   const plan = await planDeploy(target, request);
   // A preparation has already checked that the files can be sent.
   if (plan.preparation === undefined) await bundleOf(plan.file, plan.cluster.namespace);
-  return describePlan(plan);
+  const how =
+    request.recreate === true
+      ? ['stop the old instances of each changed service, and then start the new ones']
+      : [];
+  return [...describePlan(plan), ...how];
 }
 
 /** Announces the plan, and carries it out up to the App. */
@@ -179,7 +186,8 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const { ref, spec, files } = await bundleOf(withDeployedAdditions(file, deployed), namespace);
   await warnOfOtherVersions({ client, ref }, target);
   const hold = await holdFor(file, { client, ref }, request, target);
-  const application = { ref, spec, force: request.force === true, hold };
+  const recreate = request.recreate === true ? await recreateRequest({ client, ref }) : undefined;
+  const application = { ref, spec, force: request.force === true, hold, recreate };
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
   for (const upload of files) await uploadFiles(client, upload);

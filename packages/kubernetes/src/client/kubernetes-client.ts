@@ -71,8 +71,8 @@ export class KubernetesClient implements AppClient {
     return (await this.#appControl()).scale(counts);
   }
 
-  async restart(service: string): Promise<AppStatus> {
-    return (await this.#appControl()).restart(service);
+  async restart(service: string, isRelease?: boolean, recreates?: boolean): Promise<AppStatus> {
+    return (await this.#appControl()).restart(service, isRelease, recreates);
   }
 
   async steerRollouts(requests: RolloutRequests): Promise<void> {

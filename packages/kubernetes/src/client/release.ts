@@ -1,16 +1,19 @@
 /** Changes the version of an application on a cluster without its file. */
+import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '@holdfast/base';
 import { onPlatform, type Target } from '@holdfast/client';
+import { schemaWarning } from '@holdfast/engine/platform';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { appFromData } from '@holdfast/spec/parse';
 import type { AppSpec } from '@holdfast/spec';
 import { historyOf } from '../platform/state/config-map-state-store.ts';
 import { namesOf, ANNOTATIONS } from '../platform/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
-import { changeApp } from './app-access.ts';
+import { changeApp, readApp } from './app-access.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { differences, mayShowOfSpec } from './deploy/differences.ts';
-import { releaseBefore, rollbackBlocker, withImages } from './deploy/releases.ts';
+import { releaseBefore, replacedServices, rollbackBlocker, withImages } from './deploy/releases.ts';
+import { recreateRequest } from './recreate-request.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { commandSetOf, migrationCommand } from '../platform/objects/command-job.ts';
 import { digest } from '../platform/objects/manifest.ts';
@@ -19,18 +22,29 @@ import { digest } from '../platform/objects/manifest.ts';
 export async function releaseImages(
   target: Target,
   images: Readonly<Record<string, string>>,
+  recreates = false,
 ): Promise<Rollout> {
   const app = await clusterApp(target, 'change `run` or the code');
-  return changeSpec(app, (spec) => withImages(spec, images), target);
+  const recreate = recreates ? await recreateRequest(app) : null;
+  return changeSpec(
+    app,
+    (spec) => withImages(spec, images),
+    target,
+    () => ({ [ANNOTATIONS.recreate]: recreate }),
+  );
 }
 
 /** Restores the spec that was ready before the current one. @throws UserError when there is none, or it can no longer run */
-export async function rollBack(target: Target): Promise<Rollout> {
+export async function rollBack(target: Target, recreates = false): Promise<Rollout> {
   const app = await clusterApp(target, 'change the file back');
   const { client, ref } = app;
   const history = historyOf(
     await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, { ...ref, name: namesOf(ref.name).memory }),
   );
+  const current = (await readApp(client, ref)).spec;
+  const wasRecreated =
+    history.findLast(({ spec }) => isDeepStrictEqual(spec, current))?.wasRecreated === true;
+  const recreate = recreates || wasRecreated ? await recreateRequest(app) : null;
   const previous = (spec: AppSpec, status: unknown): AppSpec => {
     const past = releaseBefore(history, spec);
     if (past === undefined)
@@ -38,10 +52,15 @@ export async function rollBack(target: Target): Promise<Rollout> {
     const blocker = rollbackBlocker(past.spec, { spec, status });
     if (blocker !== undefined) throw new UserError(blocker);
     target.notify(`Rolling back to the release that was ready at ${past.at}`);
+    if (wasRecreated)
+      target.notify('The current release was made with --recreate, so the rollback has no overlap either.');
+    const warning = schemaWarning(replacedServices(spec, past.spec));
+    if (warning !== undefined) target.notify(`warning: ${warning}.`);
     return past.spec;
   };
   return changeSpec(app, previous, target, (spec) => ({
     [ANNOTATIONS.rollback]: digest(spec),
+    [ANNOTATIONS.recreate]: recreate,
     ...withoutMigrationCommand(spec),
   }));
 }
@@ -69,15 +88,16 @@ async function changeSpec(
   app: ClusterApp,
   next: (spec: AppSpec, status: unknown) => AppSpec,
   target: Target,
-  annotate?: (spec: AppSpec) => Record<string, string>,
+  annotate: (spec: AppSpec) => Record<string, string | null>,
 ): Promise<Rollout> {
   let old: unknown;
   const object = await changeApp(app.client, app.ref, (found) => {
     old = found.spec;
     const spec = next(found.spec, found.status);
-    return differences(found.spec, spec, mayShowOfSpec).length === 0
-      ? undefined
-      : { spec, ...(annotate && { annotations: annotate(spec) }) };
+    const annotations = annotate(spec);
+    // The same spec is tried again if it is to have no overlap this time.
+    const isSame = differences(found.spec, spec, mayShowOfSpec).length === 0;
+    return isSame && annotations[ANNOTATIONS.recreate] === null ? undefined : { spec, annotations };
   });
   for (const { path, before = 'nothing', after = 'nothing' } of differences(old, object.spec, mayShowOfSpec))
     target.notify(`${path}: ${before} -> ${after}`);

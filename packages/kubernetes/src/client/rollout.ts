@@ -1,8 +1,8 @@
 /** A change to an App that the controller has yet to roll out. */
-import type { AppStatus } from '@holdfast/engine/status';
+import type { AppStatus, ReleaseReport } from '@holdfast/engine/status';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { ClusterControl } from './app-control.ts';
-import { releaseOf } from './app-status.ts';
+import { releaseOf, statusOfApp } from './app-status.ts';
 import type { ClusterApp } from './connection.ts';
 import { readHealthOutput } from './health-output.ts';
 
@@ -11,6 +11,8 @@ export interface Rollout {
   readonly generation: number;
   /** See `AppStatus.release`. */
   readonly release?: string;
+  /** The report of the release before this one. */
+  readonly earlierReport?: ReleaseReport | undefined;
   /** The polling interval for `status`, in ms. */
   readonly pace: number;
   /** Returns undefined until the controller has observed this generation, or another release has replaced it. */
@@ -26,6 +28,7 @@ export function rolloutOf(app: ClusterApp, object: AppObject): Rollout {
   const release = releaseOf(object);
   return {
     release,
+    earlierReport: statusOfApp(object).lastRelease,
     name: app.ref.name,
     generation,
     pace: control.pace,

@@ -10,6 +10,7 @@ import {
   StepRefused,
   type ClusterStep,
   type Observation,
+  type Recreation,
   type Serving,
   type VersionProbes,
 } from '@holdfast/engine/platform';
@@ -58,6 +59,7 @@ import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import { observeBackup } from './observe/observe-backup.ts';
 import { lacksInitialDataHold, UNTIL_HOLD_IS_STORED } from './database/initial-data-hold.ts';
+import { schemaChangersOf } from './objects/first-instance.ts';
 import { occupantsOf } from './objects/recreate.ts';
 
 export interface ClusterPlatformInput {
@@ -75,6 +77,7 @@ export interface ClusterPlatformInput {
   /** The last known good release. */
   readonly accepted: App | undefined;
   readonly canaries?: Canaries | undefined;
+  readonly recreation?: Recreation | undefined;
   /** The user's own Secrets, fetched for this reconciliation. */
   readonly userSecrets: ReadonlyMap<string, Secret>;
   readonly clusterWarnings?: readonly string[];
@@ -160,7 +163,8 @@ export class ClusterPlatform {
     const context = {
       ...rendering,
       oneNodeVolumes: oneNodeVolumes(app, storage),
-      occupants: occupantsOf(app, this.#input.view, this.#ref()),
+      occupants: occupantsOf({ app, serving }, this.#input.view, this.#ref()),
+      schemaChangers: schemaChangersOf(app, this.#input.view, this.#ref()),
       isBeingReleased: accepted !== app,
       ...(serving.services.length > 0 && { accepted }),
     };
@@ -321,6 +325,7 @@ export class ClusterPlatform {
     const replica = this.#startsEarly() ? undefined : replicaIn(memory);
     const serving = servingOf({
       canaries: this.#input.canaries,
+      recreation: this.#input.recreation,
       replicaSite: replica,
       maintenance: maintenanceOf(object),
     });

@@ -99,7 +99,7 @@ export async function reconcileInputs(
     now: shared.now,
     parse: computed.app,
   });
-  const { scale, restarts, active, accepted, canaries } = await store.load();
+  const { scale, restarts, active, accepted, canaries, recreation } = await store.load();
   const apps = [app, active, accepted].filter((known) => known !== undefined);
   const current = app ?? active;
   const agent = agents?.of(key, singlePod(current, view, namespace));
@@ -114,6 +114,7 @@ export async function reconcileInputs(
     active,
     accepted,
     canaries,
+    recreation,
     userSecrets: await userSecrets(client, apps, namespace),
     userConfigMaps: await userConfigMaps(client, apps, namespace),
     sessions: sessions.of(key),

@@ -176,6 +176,19 @@ const STATUS: Complete<Status> = {
   name: 'community',
   url: null,
   idle: 'this is a replica site',
+  lastRelease: {
+    since: 1,
+    state: 'ended',
+    gap: 'why',
+    services: [
+      {
+        name: 'web',
+        verdict: 'passed',
+        during: { responses: 9, errors: 1, rejected: 1, pages: 1 },
+        before: { responses: 9, errors: 1, rejected: 1, pages: 1 },
+      },
+    ],
+  },
   acknowledge: ['visits'],
   maintenance: { since: 1, bypass: '/.holdfast/maintenance/a', pending: ['the job report is still running'] },
   notify: { problem: 'none', test: { id: 'a', ok: true, results: ['accepted'] } },

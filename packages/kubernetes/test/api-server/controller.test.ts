@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
+import { until } from '@holdfast/testing/until';
 import { auditLog, isWrite } from '../../../../e2e/kubernetes/support/audit.ts';
 import { Community } from '../../../../e2e/kubernetes/support/community.ts';
 import { CONTROLLER_USER } from '../../../../e2e/kubernetes/support/controllers.ts';
@@ -134,6 +135,38 @@ describe('an application that admission controllers mutate', () => {
     await untilWritten(app);
     assert.deepEqual(await Promise.all(names.map(writes)), before);
     assert.equal(cpuOf(await workloadOf(app, 'Deployment', ref.name)), LEAST_CPU);
+  });
+});
+
+describe('a release without overlap', () => {
+  it('closes the service, starts one pod first, and is asked for by one deploy only', async () => {
+    const file = `name: shop
+services:
+  web: { image: registry.example/web:1, changesSchema: true }
+database: { topology: external, url: { value: 'mysql://shop@database.example/shop' } }
+`;
+    await using shop = await DeployedFolder.create(holdfast, 'recreate', file);
+    const request = () => shop.select(['app', 'shop'], '.metadata.annotations.holdfast\\.dev/recreate');
+    await shop.must('deploy', '--no-wait');
+    await shop.untilStatus('shop', /"part":"web"/);
+    await shop.folder.edit('web:1', 'web:2');
+    await shop.must('deploy', '--no-wait', '--recreate');
+    await shop.untilStatus('shop', /is replaced without overlap/);
+    assert.deepEqual(await shop.select(['app', 'shop'], '.status.observedRecreate'), await request());
+    const workload = ['deployment', 'shop-web'];
+    await until('one pod of the new version is wanted', REACTION, async () =>
+      isDeepStrictEqual(
+        await shop.select(
+          workload,
+          '.spec.template.spec.containers[0].image} {.spec.replicas} {.spec.paused',
+        ),
+        ['registry.example/web:2', '1'],
+      ),
+    );
+    await shop.must('release', 'web=registry.example/web:3', '--no-wait', '--recreate');
+    assert.equal((await request()).length, 1);
+    await shop.must('deploy', '--no-wait', '--force');
+    assert.deepEqual(await request(), []);
   });
 });
 

@@ -4,6 +4,8 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OwnerTable } from '@holdfast/router/tables';
 import { ownerOf } from '@holdfast/router/testing';
+import { trafficTotals } from '@holdfast/router/plan';
+import { isDrained, readDrainState } from '../../src/daemon/drain/drain-verdict.ts';
 import { OWNER_WAIT_MS } from '../../src/daemon/router/router-driver.ts';
 import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-tracker.ts';
 import { eventually, type TestInstance } from '@holdfast/router/testing/haproxy';
@@ -115,6 +117,41 @@ test('a terminating stateful instance keeps its users until it is gone, and then
   await clients.end();
   assert.deepEqual(clients.failures, []);
   assert.equal(await router.worker(), worker);
+});
+
+test("a closed service's sticky users hold no old instance back, and wait for the new one", async () => {
+  const old = await shop.instance('login', 'login-a');
+  shop.own('login-a');
+  const router = await shop.readyRouter(2);
+  const clients = load(router, '/login');
+  await eventually('everybody has a session', () => clients.served.size === USERS.length);
+  const closed = { services: ['login'], page: 'back soon' };
+  shop.api.set(structureMap({ ...STRUCTURE, generation: 'closed', closed }));
+  await eventually('it is closed', async () => (await router.state()).generation === 'closed');
+  shop.show('login', old, { terminating: true });
+  await eventually('the old instance may stop', async () => {
+    const state = readDrainState(await (await router.get('/instances/login/login-a')).text());
+    return isDrained({ routers: new Map([['router', state]]), slots: 1 }, 0);
+  });
+  await old.crash();
+  shop.gone('login', 'login-a');
+  await shop.instance('login', 'login-b');
+  const { epoch } = shop.own('login-b');
+  await eventually(
+    'the new one is routed',
+    async () => (await router.state()).services['login']?.epoch === epoch,
+  );
+  shop.api.set(structureMap({ ...STRUCTURE, generation: 'open' }));
+  await eventually('all have moved', () =>
+    [...clients.served.values()].every((by) => by.at(-1) === 'login-b'),
+  );
+  await clients.end();
+  assert.deepEqual(
+    clients.failures.filter((failure) => !failure.includes(closed.page)),
+    [],
+  );
+  const { services } = trafficTotals.parse(await (await router.get('/totals')).json());
+  assert.equal(services['login']?.errors, 0);
 });
 
 test('an instance that is not ready yet gets no traffic, and one that was ready keeps its server', async () => {

@@ -3,6 +3,7 @@
  * autoscaler keeps its bounds, and a Job applies its files or fails. A pod becomes ready one tick after its creation if
  * its image works, its Secrets exist, and its migrations are applied. A tick is one second.
  */
+import { valueAt } from '@holdfast/base';
 import type { Deployment, Job, Pod, Secret } from '../../src/platform/observe/kinds.ts';
 import { conditionOf } from '../../src/platform/observe/kinds.ts';
 import { digest, ownerOf, type Manifest } from '../../src/platform/objects/manifest.ts';
@@ -151,15 +152,23 @@ export class SimulatedKubernetes {
   }
 
   #roll(deployment: Templated): void {
-    if ('paused' in deployment.spec && deployment.spec.paused === true) return;
     const { replicas = 1, template } = deployment.spec;
+    // A paused Deployment is still scaled.
+    if (valueAt(deployment, 'spec', 'paused') === true) {
+      for (const pod of this.#podsOf(deployment).slice(replicas)) this.#end(pod);
+      return;
+    }
     const hash = this.#hashes.get(template) ?? digest(template).slice(0, 8);
     this.#hashes.set(template, hash);
     const pods = this.#podsOf(deployment);
     const updated = pods.filter(({ metadata }) => metadata.labels?.['pod-template-hash'] === hash);
     const outdated = pods.filter((pod) => !updated.includes(pod));
     const ready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
-    if (updated.length < replicas && pods.length < replicas + Math.ceil(replicas / 4)) {
+    const surge =
+      valueAt(deployment, 'spec', 'strategy', 'rollingUpdate', 'maxSurge') === 1
+        ? 1
+        : Math.ceil(replicas / 4);
+    if (updated.length < replicas && pods.length < replicas + surge) {
       this.#pods += 1;
       this.#start(deployment, `${deployment.metadata.name}-${hash}-${String(this.#pods)}`, template, hash);
     }

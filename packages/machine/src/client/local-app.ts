@@ -1,12 +1,19 @@
 /** Brings an application up on this machine: starts or upgrades its controller, and has it load the file. */
+import { existsSync } from 'node:fs';
 import { OperationError, pollUntil } from '@holdfast/base';
 import type { LogLine, Target } from '@holdfast/client';
 import type { NamedPhasePlan } from '@holdfast/engine';
-import type { AppStatus, MachineControl } from '@holdfast/engine/status';
-import { notesForMachine, type RolloutSteps } from '@holdfast/spec';
+import {
+  longestRelease,
+  type AppStatus,
+  type MachineControl,
+  type ReleaseReport,
+} from '@holdfast/engine/status';
+import { notesForMachine } from '@holdfast/spec';
 import { dotenvClashes, loadApp } from '@holdfast/spec/parse';
 import { openStateFolder } from '../platform/state/open-state-folder.ts';
 import { refuseOrphans } from '../platform/processes/orphans.ts';
+import { writeRecreateRequest } from '../platform/state/recreate-request.ts';
 import { controlSocket, stateFolder } from '../platform/state/state-folder.ts';
 import { updateSavedShell } from '../platform/systemd/saved-shell.ts';
 import {
@@ -26,8 +33,17 @@ import { startController, type StartedController } from './start-controller.ts';
 const POLL_INTERVAL = 80;
 /** How long a controller that holds the lock may take to respond, in ms. */
 const CONTROLLER_TIMEOUT = 15_000;
-/** How long a start may take on top of the file's longest `health.start`, in ms. */
+/** How long a start may take on top of what the file allows, in ms. */
 const START_GRACE = 60_000;
+/** A step may wait for `promote` or for traffic, so `up` follows a canary for this many ms beyond its steps. */
+const CANARY_PATIENCE = 3_600_000;
+
+interface Applied {
+  /** The id of the release, if it is known. */
+  readonly release?: string | undefined;
+  /** The report of the release before this one. */
+  readonly earlierReport?: ReleaseReport | undefined;
+}
 
 export class LocalApp {
   readonly pace = POLL_INTERVAL;
@@ -54,10 +70,9 @@ export class LocalApp {
 
   /** How long it is worth waiting for the application to become ready, in ms. */
   get startTimeout(): number {
-    return (
-      START_GRACE +
-      Math.max(...this.setup.app.services.map(({ health, rollout }) => health.start + canaryTime(rollout)))
-    );
+    const { app } = this.setup;
+    const hasCanary = app.services.some(({ rollout }) => rollout !== undefined);
+    return START_GRACE + longestRelease(app) + (hasCanary ? CANARY_PATIENCE : 0);
   }
 
   get #control(): MachineControl {
@@ -65,16 +80,23 @@ export class LocalApp {
   }
 
   /** Returns what `up` would do now, without changing anything. */
-  async plan(): Promise<readonly NamedPhasePlan[]> {
+  async plan(recreates: boolean): Promise<readonly NamedPhasePlan[]> {
     const { planApplication } = await import('./locked-machine.ts');
-    const phases = await planApplication(this.setup);
+    const phases = await planApplication(this.setup, recreates);
     if (phases !== undefined) return phases;
     const mismatch = await runningMismatch(this.setup.state);
     if (mismatch !== undefined)
       this.#target.notify(
         `warning: ${mismatch.found}; ${mismatch.remedy}. This plan is the running controller's, which may not know every key of the file.`,
       );
-    return this.#control.preview(shellValues(this.setup));
+    return this.#control.preview(shellValues(this.setup), recreates);
+  }
+
+  /** Says whether the coming release has no overlap. Call it before a controller reads the file. */
+  async requestRecreate(recreates: boolean): Promise<void> {
+    const { state } = this.setup;
+    // Without a state folder nothing runs that could overlap.
+    if (existsSync(state.root)) await writeRecreateRequest(state, recreates);
   }
 
   /** Starts a controller in the background. Returns undefined when one is already running. */
@@ -92,17 +114,20 @@ export class LocalApp {
   /**
    * Has the running controller load the file, replacing it first if it runs another build of Holdfast.
    * @param hasNewCode the release replaces every instance
-   * @returns the id of the release, if it is known
+   * @param recreates it has no overlap
    */
-  async apply(hasNewCode: boolean): Promise<string | undefined> {
+  async apply(hasNewCode: boolean, recreates: boolean): Promise<Applied> {
     await this.#untilRunning();
     const isNew = (await this.#upgradeController()) || this.#hasReplaced;
-    if (isNew && !hasNewCode) return undefined;
+    if (isNew && !hasNewCode) return {};
+    // A new controller may have used the request up for the file alone.
+    if (isNew) await this.requestRecreate(recreates);
+    const earlierReport = isNew ? undefined : (await this.status())?.lastRelease;
     // A new controller has just read the file, and must not run a migration command a second time.
     const options = { hasNewCode, retriesMigrations: !isNew };
     const status = await this.#control.apply(shellValues(this.setup), options).catch(requireStillRunning);
     await updateSavedShell(this.setup.state, shellValues(this.setup));
-    return status?.release;
+    return { release: status?.release, earlierReport };
   }
 
   /**
@@ -195,9 +220,4 @@ export class LocalApp {
       },
     });
   }
-}
-
-/** A step may wait for `promote` or for traffic, so `up` follows a canary for an hour beyond its steps. */
-function canaryTime(rollout: RolloutSteps | undefined): number {
-  return rollout === undefined ? 0 : rollout.steps.length * rollout.hold + 3_600_000;
 }

@@ -50,7 +50,10 @@ export async function lockMachine(
 }
 
 /** Returns what `up` would do now, without starting anything. Returns undefined when a controller holds the lock. */
-export async function planApplication(setup: LocalSetup): Promise<readonly NamedPhasePlan[] | undefined> {
+export async function planApplication(
+  setup: LocalSetup,
+  recreates: boolean,
+): Promise<readonly NamedPhasePlan[] | undefined> {
   const { app } = await loadApp(setup.file, setup.folder);
   await refuseOrphans(setup.state);
   const machine = await lockMachine(setup);
@@ -58,7 +61,7 @@ export async function planApplication(setup: LocalSetup): Promise<readonly Named
   try {
     const controller = new Controller(machine.platform, fileStateStore(setup.state));
     await controller.store.open();
-    return await controller.preview(app);
+    return await controller.preview(app, recreates);
   } finally {
     await machine.release();
   }

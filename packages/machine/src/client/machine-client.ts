@@ -67,8 +67,8 @@ export class MachineClient implements AppClient {
     return this.#request((control) => control.scale(counts));
   }
 
-  restart(service: string, isRelease?: boolean): Promise<AppStatus | undefined> {
-    return this.#request((control) => control.restart(service, isRelease));
+  restart(service: string, isRelease?: boolean, recreates?: boolean): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.restart(service, isRelease, recreates));
   }
 
   steerRollouts(requests: RolloutRequests): Promise<unknown> {

@@ -33,11 +33,11 @@ import {
   type ScaleStep,
 } from '@holdfast/engine/platform';
 import { PROCESSES, type AppStatus } from '@holdfast/engine/status';
-import { CanaryWatch, LoadScaling, ReconcileCounts } from '@holdfast/engine/watchers';
+import { CanaryWatch, LoadScaling, ReconcileCounts, ReleaseWatch } from '@holdfast/engine/watchers';
 import type { ExplainRequest, Explanation, TableChange } from '@holdfast/router/tables';
 import type { App } from '@holdfast/spec';
 import { isJobId } from '@holdfast/spec/jobs';
-import { DesiredStore } from './desired-store.ts';
+import { DesiredStore, type ReleaseOptions } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
 import { explainOnMachine } from './explain.ts';
 import { RunningSteps } from './running-steps.ts';
@@ -99,6 +99,7 @@ export class Controller<P extends ResolvedApp> {
   readonly #pause = new Pause();
   readonly #scaling = new LoadScaling();
   readonly #canaries = new CanaryWatch();
+  readonly #releases = new ReleaseWatch();
   readonly #code: CodeWatch;
   readonly #atWork = new RunningSteps({
     failed: (part, error) => this.#failed(part, error),
@@ -108,6 +109,7 @@ export class Controller<P extends ResolvedApp> {
   #observed: Observation | undefined;
   #phases: readonly NamedPhasePlan<PlannedStep>[] = [];
   #evidence: PhaseInput['evidence'];
+  #lastRelease: AppStatus['lastRelease'];
   #lastChange = 0;
   #roundWaiters: (() => void)[] = [];
 
@@ -118,18 +120,21 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /**
-   * Sets the desired version. With `hasNewCode`, it replaces every instance.
+   * Sets the desired version.
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
-  async want(app: App, { hasNewCode = false, onAccepted = (): void => undefined } = {}): Promise<void> {
+  async want(
+    app: App,
+    { onAccepted, ...options }: ReleaseOptions & { readonly onAccepted?: () => void } = {},
+  ): Promise<void> {
     const check = (latest: P): void => {
       const desired = this.store.desired;
       const observed = this.#observed;
       const closed = desired && observed && downgradeBlocker(latest, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
-      onAccepted();
+      onAccepted?.();
     };
-    await this.store.want(app, check, hasNewCode);
+    await this.store.want(app, check, options);
   }
 
   /**
@@ -152,6 +157,7 @@ export class Controller<P extends ResolvedApp> {
       observed: this.#observed,
       phases: this.#phases,
       evidence: this.#evidence,
+      lastRelease: this.#lastRelease,
       tables,
       history,
       // The phases describe the state that they were planned for.
@@ -186,8 +192,9 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /** Returns the first steps that this version would need, without carrying them out. */
-  async preview(app: App): Promise<readonly NamedPhasePlan[]> {
-    const desired = this.store.desiredWith(await this.store.prepare(app));
+  async preview(app: App, recreates = false): Promise<readonly NamedPhasePlan[]> {
+    const recreateRequests = recreates ? { release: 'preview' } : undefined;
+    const desired = { ...this.store.desiredWith(await this.store.prepare(app)), recreateRequests };
     // Observing for another version would disturb a running controller, so its last observation is used.
     const observed = this.#observed ?? (await this.#platform.observe(desired.latest, desired.active));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
@@ -260,12 +267,14 @@ export class Controller<P extends ResolvedApp> {
       phases: MACHINE_PHASES,
       scaling: this.#scaling,
       canaries: this.#canaries,
+      releases: this.#releases,
     });
     for (const event of changesBetween(this.#observed, round.observed)) this.#notify(event);
     this.#planned = desired;
     this.#observed = round.observed;
     this.#phases = round.phases;
     this.#evidence = round.evidence;
+    this.#lastRelease = round.lastRelease;
     for (const step of round.steps)
       if (step.kind === 'scale-service') this.#scale(step);
       else this.#begin(step, desired, round.observed);

@@ -8,6 +8,7 @@ import { shortDigest, UserError } from '@holdfast/base';
 import { ownBuild } from '@holdfast/base/processes';
 import type { Desired } from '@holdfast/engine';
 import {
+  hasNewRecreateRequest,
   nextMaintenance,
   nextState,
   releaseStateOf,
@@ -24,7 +25,17 @@ import { requireSiteKey, type App } from '@holdfast/spec';
 import { keptScale } from './kept-scale.ts';
 
 type Restarts = ControllerState['restarts'];
-type Overrides = Pick<ControllerState, 'scale' | 'restarts' | 'rolloutRequests' | 'loadedAt' | 'refusal'>;
+type Overrides = Pick<
+  ControllerState,
+  'scale' | 'restarts' | 'rolloutRequests' | 'recreateRequests' | 'loadedAt' | 'refusal'
+>;
+
+export interface ReleaseOptions {
+  /** The release replaces every instance. */
+  readonly hasNewCode?: boolean;
+  /** The id of the request for a release without overlap. */
+  readonly recreate?: string | undefined;
+}
 
 export class DesiredStore<P extends ResolvedApp> {
   readonly #platform: Platform<P>;
@@ -47,8 +58,8 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   desiredWith(latest: P): Desired<P> {
-    const { scale, rolloutRequests } = this.#overrides;
-    return { ...this.#state, latest, scale, rolloutRequests };
+    const { scale, rolloutRequests, recreateRequests } = this.#overrides;
+    return { ...this.#state, latest, scale, rolloutRequests, recreateRequests };
   }
 
   get loadedAt(): Readonly<Record<string, number>> {
@@ -68,13 +79,13 @@ export class DesiredStore<P extends ResolvedApp> {
   /** Loads the stored state. */
   async open(): Promise<void> {
     const stored = await this.#store.load();
-    const { scale, restarts, rolloutRequests, loadedAt, refusal, code } = stored;
+    const { scale, restarts, rolloutRequests, recreateRequests, loadedAt, refusal, code } = stored;
     const resolve = (role: 'active' | 'accepted'): Promise<P | undefined> =>
       this.#resolveStored(stored[role], code?.[role]);
     const active = await resolve('active');
     const isAccepted =
       JSON.stringify([stored.active, code?.active]) === JSON.stringify([stored.accepted, code?.accepted]);
-    this.#overrides = { scale, restarts, rolloutRequests, loadedAt, refusal };
+    this.#overrides = { scale, restarts, rolloutRequests, recreateRequests, loadedAt, refusal };
     this.#state = {
       ...releaseStateOf(stored),
       active,
@@ -89,22 +100,29 @@ export class DesiredStore<P extends ResolvedApp> {
 
   /**
    * @param check throws to refuse the version, in which case nothing changes
-   * @param hasNewCode replaces every instance as part of this release
    */
-  async want(app: App, check: (latest: P) => void, hasNewCode = false): Promise<void> {
+  async want(
+    app: App,
+    check: (latest: P) => void,
+    { hasNewCode = false, recreate }: ReleaseOptions = {},
+  ): Promise<void> {
     await this.#inTurn(async () => {
       const restarted = hasNewCode ? app.services.map(({ name }) => name) : [];
       const restarts = withRestart(this.#overrides.restarts, restarted);
       const latest = await this.prepare(app, restarts);
       check(latest);
       const scale = keptScale(this.#state.active?.app, this.#overrides.scale, app);
-      const refused = (await this.#isRefused(latest)) ? this.#state.refused : undefined;
+      const recreateRequests = { ...this.#overrides.recreateRequests, release: recreate };
+      // A version that failed beside the old one may work without it.
+      const isRetry = hasNewRecreateRequest({ ...this.#state, recreateRequests });
+      const refused = !isRetry && (await this.#isRefused(latest)) ? this.#state.refused : undefined;
       const isSame =
         !hasNewCode &&
+        recreate === this.#overrides.recreateRequests?.release &&
         refused === this.#state.refused &&
         Object.keys(scale).length === Object.keys(this.#overrides.scale).length;
       if (isSame) this.#latest = latest;
-      else await this.#save({ ...this.#state, refused }, { scale, restarts }, latest);
+      else await this.#save({ ...this.#state, refused }, { scale, restarts, recreateRequests }, latest);
     });
   }
 
@@ -116,18 +134,30 @@ export class DesiredStore<P extends ResolvedApp> {
     });
   }
 
-  /** See `ApplicationControl.restart`. Each new instance starts before an old one stops. */
-  async restart(service: string, isRelease = false): Promise<void> {
+  /** See `ApplicationControl.restart`. */
+  async restart(service: string, isRelease = false, recreates = false): Promise<void> {
     await this.#inTurn(async () => {
       const { name } = requireService(this.app, service);
       const restarts = withRestart(this.#overrides.restarts, [name]);
       const latest = await this.prepare(this.app, restarts);
       const { active, refused } = this.#state;
+      if (isRelease && recreates && refused !== undefined)
+        throw new UserError(
+          'the last release was rolled back. Correct it, then: holdfast up --detach --restart --recreate',
+        );
       // While migrations hold the desired version back, only the active one can be restarted.
       const isHeld = refused === undefined && active?.migrationSet !== latest.migrationSet;
       const state =
-        isRelease && !isHeld ? { ...this.#state, refused: undefined } : await this.#resolvedAgain([name]);
-      await this.#save(state, { restarts }, latest);
+        isRelease && !isHeld && !recreates
+          ? { ...this.#state, refused: undefined }
+          : await this.#resolvedAgain([name]);
+      const before = this.#overrides.recreateRequests;
+      const recreateRequests = recreates
+        ? { ...before, restarts: { ...before?.restarts, [name]: randomUUID() } }
+        : before;
+      const loadedAt =
+        refused === undefined ? this.loadedAt : loadedAlike(this.loadedAt, name, active, state.active);
+      await this.#save(state, { restarts, recreateRequests, loadedAt }, latest);
     });
   }
 
@@ -146,7 +176,8 @@ export class DesiredStore<P extends ResolvedApp> {
       const before = releaseStateOf(this.#state);
       const isStale = Object.entries(before).some(([key, value]) => Reflect.get(planned, key) !== value);
       if (isStale || planned.latest !== this.#latest) return;
-      const state = nextState(before, step, { latest: planned.latest, instances, now, token: randomUUID });
+      const { latest, recreateRequests } = planned;
+      const state = nextState(before, step, { latest, recreateRequests, instances, now, token: randomUUID });
       await this.#save(state, { loadedAt: loadedAfter(this.loadedAt, before, state, now) });
     });
   }
@@ -266,4 +297,14 @@ function loadedAfter(
       loaded.includes(one) ? now : (loadedAt[one] ?? 0),
     ]),
   );
+}
+
+/** While a release is refused, none follows a restart. So the service's new revision stands for the same code as its old one. */
+function loadedAlike(
+  loadedAt: Readonly<Record<string, number>>,
+  service: string,
+  before: ResolvedApp | undefined,
+  after: ResolvedApp | undefined,
+): Record<string, number> {
+  return { [after?.templates[service] ?? '']: loadedAt[before?.templates[service] ?? ''] ?? 0, ...loadedAt };
 }

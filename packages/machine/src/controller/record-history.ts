@@ -3,11 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { orUndefined } from '@holdfast/base';
 import { writeJson } from '@holdfast/base/files';
-import type { RuntimeSocket } from '@holdfast/base/haproxy';
 import type { ResolvedApp } from '@holdfast/engine/platform';
 import type { History, TimelineEvent } from '@holdfast/engine/status';
 import { handoffSessions, recordTraffic } from '@holdfast/engine/watchers';
-import { readCounters, type TrafficCounters } from '@holdfast/router/runtime';
+import type { TrafficCounters, TrafficMeter } from '@holdfast/router/runtime';
 import type { Controller } from './controller.ts';
 import { Timeline } from './timeline.ts';
 
@@ -21,7 +20,7 @@ const POLL_INTERVAL = 10_000;
  */
 export function recordHistory<P extends ResolvedApp>(
   controller: Controller<P>,
-  router: RuntimeSocket,
+  meter: TrafficMeter,
   signal: AbortSignal,
   folder: string,
 ): () => History {
@@ -41,7 +40,7 @@ export function recordHistory<P extends ResolvedApp>(
     clearInterval(timer);
   });
   const read = async (): Promise<TrafficCounters> => {
-    const { services, ...others } = await readCounters(router, signal);
+    const { services, ...others } = await meter.read(signal);
     const all = new Map(services);
     for (const [name, sessions] of handoffSessions(controller.status()?.services ?? [])) {
       const counters = services.get(name);

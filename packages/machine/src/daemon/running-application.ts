@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { abortable, OperationError, sleep, untilTick } from '@holdfast/base';
-import { RuntimeSocket } from '@holdfast/base/haproxy';
 import { allUnquoted } from '@holdfast/base/text';
 import { requireRunnable } from '@holdfast/engine';
 import type { ApplyOptions, MachineControl, Status } from '@holdfast/engine/status';
@@ -22,7 +21,8 @@ import type { MachinePlatform } from '../platform/machine-platform.ts';
 import { refuseOrphans } from '../platform/processes/orphans.ts';
 import { fileStateStore } from '../platform/state/file-state-store.ts';
 import type { ControllerLock } from '../platform/state/lock.ts';
-import { controlSocket, routerSocket } from '../platform/state/state-folder.ts';
+import { readRecreateRequest } from '../platform/state/recreate-request.ts';
+import { controlSocket } from '../platform/state/state-folder.ts';
 import { MetricsListener } from './metrics-listener.ts';
 import { notifyAfterRounds } from './notify-after-rounds.ts';
 import { Watchdog } from './watchdog.ts';
@@ -62,7 +62,7 @@ export async function runApplication(
     await controller.store.open();
     // Every `up` retries earlier failures immediately, without their backoff.
     await machine.platform.tryAgain();
-    await controller.want(app, { hasNewCode });
+    await controller.want(app, { hasNewCode, recreate: await readRecreateRequest(setup.state) });
     return await start({ controller, machine, setup }, hasWatchdog);
   } catch (error) {
     await machine.release();
@@ -156,13 +156,8 @@ function controlOf(
   end: RunningApplication['end'],
   stopping: AbortSignal,
 ): Omit<MachineControl, 'metrics' | 'serveMetrics'> {
-  const history = recordHistory(
-    controller,
-    new RuntimeSocket(routerSocket(setup.state)),
-    stopping,
-    setup.state.logs,
-  );
   const { platform } = machine;
+  const history = recordHistory(controller, platform.trafficMeter, stopping, setup.state.logs);
   const statusAfter = async (change: Promise<void>): Promise<Status | undefined> => {
     await change;
     await controller.nextRound();
@@ -179,6 +174,7 @@ function controlOf(
     // Any earlier, the former file's command would run while the new file restarts the database.
     await controller.want(app, {
       hasNewCode,
+      recreate: await readRecreateRequest(setup.state),
       onAccepted: () => {
         if (retriesMigrations) platform.retryMigrations();
       },
@@ -192,15 +188,16 @@ function controlOf(
     },
     explain: (question) => controller.explain(question),
     scale: (counts) => statusAfter(controller.store.scale(counts)),
-    restart: (service, isRelease) => statusAfter(controller.store.restart(service, isRelease)),
+    restart: (service, isRelease, recreates) =>
+      statusAfter(controller.store.restart(service, isRelease, recreates)),
     steerRollouts: (requests) => statusAfter(controller.store.steerRollouts(requests)),
     setMaintenance: (isOn) => statusAfter(controller.store.setMaintenance(isOn)),
     testNotify: notifyAfterRounds(controller, { platform, setup }, stopping),
     migrate: () => statusAfter(wantFile()),
     apply: (shell, options) => statusAfter(wantFile(shell, options)),
-    async preview(shell) {
+    async preview(shell, recreates) {
       const { app } = await loadApp(setup.file, setup.folder);
-      return platform.tryShell(shell, () => controller.preview(app));
+      return platform.tryShell(shell, () => controller.preview(app, recreates));
     },
     history: async () => history(),
     async runJob(name) {

@@ -293,6 +293,10 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return changedCode(question, this.#context.folder);
   }
 
+  get trafficMeter(): MachineRouter['meter'] {
+    return this.#router.meter;
+  }
+
   versionProbes(active: MachineResolvedApp): VersionProbes {
     return this.#router.versionProbes(active);
   }

@@ -2,7 +2,7 @@
  * Applies an App with server-side apply, so that fields set by other managers stay theirs. If those disagree with the
  * file, nothing is changed and the managers are named, unless `force` is set.
  */
-import { UserError } from '@holdfast/base';
+import { defined, UserError } from '@holdfast/base';
 import {
   apiError,
   isConflict,
@@ -30,6 +30,8 @@ export interface AppToApply {
   readonly force: boolean;
   /** The hold of a restore. One that the App has stays, so that a deploy cannot release an empty database. */
   readonly hold?: string | undefined;
+  /** The id of the request for a release without overlap. Without one, the request of an earlier deploy is withdrawn. */
+  readonly recreate?: string | undefined;
 }
 
 /**
@@ -44,7 +46,7 @@ export async function tryApply(client: KubeClient, application: AppToApply): Pro
   const foreign = foreignManagers(fields);
   const result = await send(
     client,
-    { ...application, hold: undefined, spec },
+    { ...application, hold: undefined, recreate: undefined, spec },
     { force: force || foreign.length === 0, dryRun: true },
   );
   const added = differences(spec, result.spec, mayShowOfSpec).map(({ path }) => path);
@@ -59,6 +61,7 @@ export async function tryApply(client: KubeClient, application: AppToApply): Pro
 export async function applyApp(client: KubeClient, application: AppToApply): Promise<AppObject> {
   const { force } = application;
   const live = await adoptFields(client, application);
+  await withdrawRecreateRequest(client, application.ref, live);
   const { hold = live?.metadata.annotations?.[ANNOTATIONS.hold] } = application;
   return send(
     client,
@@ -68,6 +71,18 @@ export async function applyApp(client: KubeClient, application: AppToApply): Pro
       dryRun: false,
     },
   );
+}
+
+/** Another tool may own the annotation, so that an apply could neither replace nor remove it. */
+async function withdrawRecreateRequest(
+  client: KubeClient,
+  ref: AppRef,
+  live: AppObject | undefined,
+): Promise<void> {
+  if (live?.metadata.annotations?.[ANNOTATIONS.recreate] === undefined) return;
+  await client.mergePatch(RESOURCE_TYPES.App, ref, {
+    metadata: { annotations: { [ANNOTATIONS.recreate]: null } },
+  });
 }
 
 /** Takes ownership of fields, and returns the App as it was. Conflicts are retried, because the controller writes too. */
@@ -99,11 +114,12 @@ async function managedApp(client: KubeClient, ref: AppRef): Promise<ManagedApp |
 
 async function send(
   client: KubeClient,
-  { ref, spec, hold }: AppToApply,
+  { ref, spec, hold, recreate }: AppToApply,
   { force, dryRun }: { force: boolean; dryRun: boolean },
 ): Promise<AppObject> {
   const { apiVersion, kind } = RESOURCE_TYPES.App;
-  const metadata = hold === undefined ? ref : { ...ref, annotations: { [ANNOTATIONS.hold]: hold } };
+  const annotations = defined({ [ANNOTATIONS.hold]: hold, [ANNOTATIONS.recreate]: recreate });
+  const metadata = Object.keys(annotations).length === 0 ? ref : { ...ref, annotations };
   const query = new URLSearchParams({
     fieldManager: MANAGER,
     force: String(force),

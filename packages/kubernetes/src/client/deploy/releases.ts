@@ -1,7 +1,8 @@
 /** Computes the spec for `release` and `rollback`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { UserError, valueAt } from '@holdfast/base';
-import type { AppSpec } from '@holdfast/spec';
+import { orUndefined, UserError, valueAt } from '@holdfast/base';
+import type { AppSpec, Service } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 import { mapServices } from './map-services.ts';
 import type { PastRelease } from '../../platform/state/config-map-state-store.ts';
 
@@ -39,6 +40,14 @@ export function withImages(spec: AppSpec, images: Readonly<Record<string, string
 export function releaseBefore(history: readonly PastRelease[], spec: unknown): PastRelease | undefined {
   const last = history.findLastIndex((past) => isDeepStrictEqual(past.spec, spec));
   return last === -1 ? history.at(-1) : history[last - 1];
+}
+
+/** Returns the services of `spec` that run other code after a rollback to `past`. An invalid spec has never run. */
+export function replacedServices(spec: AppSpec, past: AppSpec): Service[] {
+  const codeOf = ({ services }: AppSpec, name: string): unknown[] =>
+    ['image', 'run'].map((key) => valueAt(services, name, key));
+  const services = orUndefined(() => appFromData(spec).services, UserError) ?? [];
+  return services.filter(({ name }) => !isDeepStrictEqual(codeOf(spec, name), codeOf(past, name)));
 }
 
 /**

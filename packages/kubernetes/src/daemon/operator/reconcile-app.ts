@@ -10,7 +10,13 @@ import {
 } from '@holdfast/engine';
 import { componentOfStep, describeStep, type ClusterStep, type ReleaseStep } from '@holdfast/engine/platform';
 import type { ServiceStatus, Status } from '@holdfast/engine/status';
-import { SAMPLE_MS, type CanaryWatch, type LoadSampler, type LoadScaling } from '@holdfast/engine/watchers';
+import {
+  SAMPLE_MS,
+  type CanaryWatch,
+  type LoadSampler,
+  type LoadScaling,
+  type ReleaseWatch,
+} from '@holdfast/engine/watchers';
 import { keyOf, type KubeClient } from '@holdfast/kube';
 import type { SingleAgents } from '../../platform/database/single-agents.ts';
 import type { ClusterSessions } from '../../platform/handoff/cluster-sessions.ts';
@@ -61,6 +67,7 @@ export interface ReconcileContext {
   readonly computed: PerApp<ReconcileCache>;
   readonly scaling: PerApp<LoadScaling>;
   readonly canaries: PerApp<CanaryWatch>;
+  readonly releases?: PerApp<ReleaseWatch> | undefined;
   /** The reporting instance of Events. */
   readonly identity: string;
   readonly log: (about: string, text: string, level?: LogLevel) => void;
@@ -97,6 +104,7 @@ export async function reconcileApp(
       ...inputs,
       scaling: scaling.of(key),
       canaries: context.canaries.of(key),
+      releases: context.releases?.of(key),
       mayAct: () => !paused && mayAct(),
       warn: (text) => log(key, text, 'warn'),
       tell: (step) => log(key, `${componentOfStep(step)}: ${withoutQuotes(describeStep(step))}`),
@@ -127,6 +135,7 @@ function forget(key: string, context: ReconcileContext): void {
   const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
   context.canaries.forget(key);
+  context.releases?.forget(key);
   context.notifications?.forget(key);
   context.primaries?.forget(key);
 }
@@ -140,7 +149,7 @@ function withNotifications(
   return notify && result.status ? { ...result, status: { ...result.status, notify } } : result;
 }
 
-/** Returns the time until instances and routers must be polled for sessions, load, canaries and maintenance, which no watch reports, in ms. */
+/** Returns the time until instances and routers must be polled for sessions, load, releases and maintenance, which no watch reports, in ms. */
 function untilNextPoll(
   key: string,
   result: ReconcileResult,
@@ -149,10 +158,11 @@ function untilNextPoll(
   const nextSample = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
   const hasCanary =
     result.status?.services.some(({ rollout }) => (rollout?.state ?? 'aborted') !== 'aborted') === true;
+  const isReleasing = (result.status?.lastRelease?.state ?? 'ended') !== 'ended';
   const awaitsMaintenance = (result.status?.maintenance?.pending.length ?? 0) > 0;
   return Math.min(
     nextSample,
-    hasCanary ? SAMPLE_MS : Infinity,
+    hasCanary || isReleasing ? SAMPLE_MS : Infinity,
     awaitsMaintenance ? LEAVING_INTERVAL : Infinity,
     sessions.of(key).pause ?? Infinity,
   );

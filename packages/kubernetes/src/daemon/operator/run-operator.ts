@@ -5,7 +5,7 @@
 import { messageOf } from '@holdfast/base';
 import type { LoopProgress } from '@holdfast/base/liveness';
 import { version } from '@holdfast/base/processes';
-import { CanaryWatch, LoadSampler, LoadScaling } from '@holdfast/engine/watchers';
+import { CanaryWatch, ReleaseWatch, LoadSampler, LoadScaling } from '@holdfast/engine/watchers';
 import { alreadyExists, isConflict, isNotFound, keyOf, type KubeClient } from '@holdfast/kube';
 import { KeyedQueue, lead } from '@holdfast/kube/controllers';
 import { reconcileInputs, type ReconcileServices } from '../../platform/reconcile-inputs.ts';
@@ -130,6 +130,7 @@ async function reconcileAll(
     computed: new PerApp(() => new ReconcileCache()),
     scaling: new PerApp(() => new LoadScaling()),
     canaries: new PerApp(() => new CanaryWatch()),
+    releases: new PerApp(() => new ReleaseWatch()),
   };
   const shared = {
     ...kept,

@@ -23,6 +23,7 @@ import {
   RouterFiles,
   SharedStickTables,
   TrafficGuard,
+  TrafficMeter,
   type DrainProgress,
   type ObservedRouter,
 } from '@holdfast/router/runtime';
@@ -83,6 +84,7 @@ export interface RouterDriverDependencies {
 export class RouterDriver {
   readonly haproxy: HaproxyRouter;
   readonly pins: SharedStickTables;
+  readonly meter: TrafficMeter;
   readonly progress = new LoopProgress(STALLED_AFTER_MS);
   report = NOTHING_NOTICED;
   /** Only during maintenance. */
@@ -116,6 +118,7 @@ export class RouterDriver {
     this.#deps = deps;
     this.haproxy = new HaproxyRouter(socket);
     this.pins = new SharedStickTables(socket);
+    this.meter = new TrafficMeter(runtimeSocket(deps.settings));
     this.#guard = new TrafficGuard(socket);
     this.#drain = new MaintenanceDrain(socket);
     const files = new RouterFiles(folder);
@@ -316,7 +319,7 @@ export class RouterDriver {
     const { learned } = await this.pins.peers(signal);
     const isPinning = (await this.pins.count(signal)) > 0;
     const structure = this.#structure(view);
-    await this.#changes.reload(structure, signal);
+    await this.meter.across(() => this.#changes.reload(structure, signal));
     this.#deps.log(`reloaded with generation ${structure.spec.generation}`);
     // A worker that had not synced its stick tables has no entries to hand over, so the new worker need not wait for it.
     if (!learned && !isPinning) await this.pins.declareKnown(signal);

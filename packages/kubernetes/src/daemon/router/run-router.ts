@@ -4,9 +4,8 @@ import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
 import { messageOf, sleep, untilAborted, type Log } from '@holdfast/base';
-import { RuntimeSocket } from '@holdfast/base/haproxy';
 import { recordTraffic } from '@holdfast/engine/watchers';
-import { readCounters, routerMetrics } from '@holdfast/router/runtime';
+import { routerMetrics } from '@holdfast/router/runtime';
 import { PORTS } from '../../platform/objects/names.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/objects/router-settings.ts';
 import { RouterDriver } from './router-driver.ts';
@@ -45,7 +44,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const rounds = new AbortController();
   const source = new RouterSource({ settings, watch, log, changed: () => driver.wake() }, rounds.signal);
   const driver = new RouterDriver({ settings, view: () => source.view(), token, log });
-  const { haproxy, pins } = driver;
+  const { haproxy, pins, meter } = driver;
   const isReady = (): boolean => driver.isComplete && driver.problems.length === 0 && !interrupted.aborted;
   const releaseUsers = (service: string, name: string): Promise<void> => driver.releaseUsers(service, name);
   const asked = routerQueries({
@@ -54,12 +53,12 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
     view: () => source.view(),
     isReady,
     token,
+    totals: () => meter.totals(),
     report: () => driver.report,
     drained: () => driver.drained,
     releaseUsers,
   });
-  const runtime = new RuntimeSocket(runtimeSocket(settings));
-  const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
+  const traffic = recordTraffic(() => meter.read(rounds.signal), rounds.signal);
   const api = stateApi(asked, traffic, () => routerMetrics(runtimeSocket(settings)), driver);
   const { fetch } = api;
   const server = createAdaptorServer({ fetch }) as Server;

@@ -7,7 +7,7 @@ import { isSameSecret } from '@holdfast/base';
 import { liveText, STALLED_TEXT } from '@holdfast/base/liveness';
 import { METRICS_CONTENT_TYPE } from '@holdfast/base/metrics';
 import type { Traffic } from '@holdfast/engine/watchers';
-import type { RouterReport, VersionCounters } from '@holdfast/router/plan';
+import type { RouterReport, TrafficTotals, VersionCounters } from '@holdfast/router/plan';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
@@ -19,6 +19,7 @@ export interface RouterQueries {
   readonly isReady: boolean;
   readonly token: () => Promise<string>;
   readonly report: () => RouterReport;
+  readonly totals: () => Promise<TrafficTotals>;
   state(): Promise<RouterState>;
   versions(): Promise<VersionCounters>;
   instance(service: string, name: string): Promise<RoutedInstanceState>;
@@ -68,6 +69,7 @@ export function stateApi(
     return c.json({ instance: (await router.pinOf(c.req.param('service'), key)) ?? null });
   });
   api.get('/versions', async (c) => c.json(await router.versions()));
+  api.get('/totals', async (c) => c.json(await router.totals()));
   api.get('/traffic', (c) => c.json(traffic()));
   api.onError((error, c) => c.json({ error: error.message }, 503));
   return api;

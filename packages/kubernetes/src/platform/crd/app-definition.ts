@@ -123,6 +123,7 @@ function statusSchema(): object {
   const { properties = {} } = z.toJSONSchema(STATUS_SCHEMA, { target: 'openapi-3.0' }) as OpenApiSchema;
   return map('What the controller observes and does.', {
     observedGeneration: number('The generation of the App that the rest of the status describes.'),
+    observedRecreate: text('The annotation holdfast.dev/recreate that the rest of the status describes.'),
     controllerVersion: text('The version of Holdfast that has written this status.'),
     conditions: CONDITIONS,
     stalledBecause: text(

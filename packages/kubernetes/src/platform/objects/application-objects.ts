@@ -31,7 +31,8 @@ import {
   canaryDeployment,
   isScaledByLoad,
 } from './service-objects.ts';
-import { awaitsOldVersion, type Occupant } from './recreate.ts';
+import { withOneFirst, type SchemaChanger } from './first-instance.ts';
+import { awaitsOldVersion, awaitsOtherServices, type Occupant } from './recreate.ts';
 
 /** The inputs of rendering other than the application itself. */
 export interface RenderContext extends PolicyContext {
@@ -69,6 +70,8 @@ export interface RenderContext extends PolicyContext {
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   /** The live pods and workloads of the services whose versions must not overlap. */
   readonly occupants?: Readonly<Record<string, readonly Occupant[]>>;
+  /** What is live of the services with `changesSchema`. */
+  readonly schemaChangers?: readonly SchemaChanger[];
   readonly random: (bytes: number) => string;
   /** Generates the certificate with which database servers authenticate each other. */
   readonly certificate: () => string;
@@ -114,13 +117,17 @@ function objectsOf(app: App, service: Service, context: RenderContext): DesiredO
   const { accepted = app } = context;
   const both = sideBySide(context.serving, service.name);
   const stable = accepted.services.find(({ name }) => name === service.name);
-  if (both?.keepsOld !== true || stable === undefined) return serviceObjects(inputOf(app, service, context));
+  const oneFirst = (own: ServiceInput, part: string): ServiceInput =>
+    withOneFirst(own, { part, revision: () => revisionHashOf(own) }, context.schemaChangers);
+  if (both?.keepsOld !== true || stable === undefined)
+    return serviceObjects(oneFirst(unlessOthersStop(inputOf(app, service, context), context), service.name));
   const old = serviceObjects(inputOf(accepted, stable, context));
   if (!both.runsNew) return old;
   const input = inputOf(app, service, { ...context, deployed: (name) => context.deployed(canaryName(name)) });
   // The autoscaler sees the load of both versions, and scales the old one.
   const count = Math.max(input.count, isScaledByLoad(stable) && input.count > 0 ? both.counts.old : 0);
-  return [...old, canaryDeployment({ ...input, count, ...(both.isCopy && { hash: both.revision }) })];
+  const canary = { ...input, count, ...(both.isCopy && { hash: both.revision }) };
+  return [...old, canaryDeployment(oneFirst(canary, canaryName(service.name)))];
 }
 
 /** Returns the objects of the routers. */
@@ -177,8 +184,18 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
 
 function unlessWaiting(input: ServiceInput, { occupants }: RenderContext): ServiceInput {
   const isWaiting = awaitsOldVersion(input.service, revisionHashOf(input), occupants);
-  return isWaiting ? { ...input, count: 0, isIdle: true, awaitsOldVersion: true } : input;
+  return isWaiting ? { ...input, ...WITHOUT_PODS } : input;
 }
+
+function unlessOthersStop(input: ServiceInput, context: RenderContext): ServiceInput {
+  const { occupants = {}, serving: { closed } = {} } = context;
+  if (closed === undefined) return input;
+  const revisions = revisionHashes(input.app, context);
+  const isWaiting = awaitsOtherServices(input.service.name, closed, occupants, (name) => revisions[name]);
+  return isWaiting ? { ...input, ...WITHOUT_PODS } : input;
+}
+
+const WITHOUT_PODS = { count: 0, isIdle: true, awaitsOldVersion: true } as const;
 
 /**
  * Returns the deployed pod template if the revision hash is unchanged, so that pods are only replaced when the service

@@ -52,6 +52,10 @@ export const ANNOTATIONS = {
   restarts: 'holdfast.dev/restarts',
   /** On an App: the requests from `holdfast rollout`, as JSON. */
   rollout: 'holdfast.dev/rollout',
+  /** On an App: any text. A new one makes the release of the App's spec one without overlap. */
+  recreate: 'holdfast.dev/recreate',
+  /** On an App: the id of each service's last restart without overlap, as JSON. */
+  recreateRestarts: 'holdfast.dev/recreate-restarts',
   /** On an App: present while maintenance is on, as JSON. */
   maintenance: 'holdfast.dev/maintenance',
   /** On an App: the id of a request from `holdfast notify test`. */

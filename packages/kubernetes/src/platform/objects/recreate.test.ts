@@ -24,7 +24,7 @@ function object(kind: string, revision: string, strategy: Strategy, more: object
 function waits(strategy: Strategy, ...objects: KubeObject[]): boolean {
   const app = appFromData({ name: 'shop', services: { cache: { image: 'cache:1', strategy } } });
   const view = new ClusterView(Map.groupBy(objects, ({ kind }) => kind as ResourceKind));
-  return app.services.some((service) => awaitsOldVersion(service, 'new', occupantsOf(app, view, REF)));
+  return app.services.some((service) => awaitsOldVersion(service, 'new', occupantsOf({ app }, view, REF)));
 }
 
 const SET = object('StatefulSet', 'new', 'recreate');

@@ -1,9 +1,10 @@
 /**
  * Keeps the pods of a service with `strategy: recreate` from running beside any other version of it. Its StatefulSet already starts
  * a pod only when the one of the same name is gone. That covers neither several instances nor another workload, so a workload has no
- * replicas while anything of another version is left. Pure.
+ * replicas while anything of another version is left. The same serves any service that a release replaces without overlap. Pure.
  */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
+import { isClosed, type Serving } from '@holdfast/engine/platform';
 import type { KubeObject } from '@holdfast/kube';
 import type { App, Service } from '@holdfast/spec';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
@@ -32,8 +33,12 @@ export function runsAlone(metadata: Annotated): boolean {
   return metadata?.annotations?.[ANNOTATIONS.strategy] === 'recreate';
 }
 
-/** Returns the occupants of each service that has the strategy, or still has something from a version that had it. */
-export function occupantsOf(app: App, view: ClusterView, ref: AppRef): Record<string, readonly Occupant[]> {
+/** Returns the occupants of each service that is closed, has the strategy, or still has something from a version that had it. */
+export function occupantsOf(
+  { app, serving }: { readonly app: App; readonly serving?: Serving },
+  view: ClusterView,
+  ref: AppRef,
+): Record<string, readonly Occupant[]> {
   const pods = view
     .of<Pod>('Pod', ref)
     .filter(({ status }) => !['Succeeded', 'Failed'].includes(status?.phase ?? ''));
@@ -49,7 +54,10 @@ export function occupantsOf(app: App, view: ClusterView, ref: AppRef): Record<st
         .filter(isOfService)
         .map((one) => occupant(isOwn(one) ? 'own' : 'other', one.spec.template?.metadata)),
     ];
-    const isAffected = service.strategy === 'recreate' || occupants.some((one) => one.runsAlone);
+    const isAffected =
+      isClosed(service.name, serving) ||
+      service.strategy === 'recreate' ||
+      occupants.some((one) => one.runsAlone);
     return isAffected ? [[service.name, occupants] as const] : [];
   });
   return Object.fromEntries(entries);
@@ -73,4 +81,24 @@ export function awaitsOldVersion(
   const isCurrent = (one: Occupant): boolean =>
     one.kind !== 'other' && one.revision === revision && one.runsAlone === (service.strategy === 'recreate');
   return !occupants.every(isCurrent) || occupants.every(({ kind }) => kind !== 'own');
+}
+
+/**
+ * Returns whether a closed service must have no pods yet, because another closed service still has old ones. It keeps pods that it
+ * has already, as when a release is rolled back before it has stopped them.
+ * @param revisionOf returns the desired revision of a service
+ */
+export function awaitsOtherServices(
+  name: string,
+  closed: readonly string[],
+  all: Readonly<Record<string, readonly Occupant[]>>,
+  revisionOf: (service: string) => string | undefined,
+): boolean {
+  const podsOf = (service: string): readonly Occupant[] =>
+    Object.hasOwn(all, service) ? (all[service] ?? []).filter(({ kind }) => kind === 'pod') : [];
+  return (
+    closed.includes(name) &&
+    podsOf(name).length === 0 &&
+    closed.some((other) => podsOf(other).some(({ revision }) => revision !== revisionOf(other)))
+  );
 }

@@ -37,6 +37,8 @@ export interface ServiceInput extends InstancePodInput {
   readonly isIdle?: boolean;
   /** It has no replicas only until another version has stopped. */
   readonly awaitsOldVersion?: boolean;
+  /** One pod of its revision must be ready before a second one starts. */
+  readonly awaitsFirstPod?: boolean;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
   /** Whether per-instance volumes are deleted with the App. */
@@ -215,10 +217,9 @@ function pausedWhileWaiting({ awaitsOldVersion }: ServiceInput): { paused?: true
 }
 
 function strategyOf(input: ServiceInput): DeploymentStrategy {
-  return {
-    type: 'RollingUpdate',
-    rollingUpdate: { maxSurge: startsTogether(input) ? SMALL_SURGE : '25%', maxUnavailable: 0 },
-  };
+  const usual = startsTogether(input) ? SMALL_SURGE : '25%';
+  const maxSurge = input.awaitsFirstPod === true ? 1 : usual;
+  return { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable: 0 } };
 }
 
 /** A release starts up to this many pods of a small service together, because each wave costs several seconds. */

@@ -79,7 +79,7 @@ import { unmetRequest, oneNodeWarnings, storageIn } from '../volumes/volume-prob
 import { componentState, type ComponentInput } from './component-state.ts';
 import { refusalOf } from './pod-refusal.ts';
 import { observeEventHold, observeOpenToUsers } from './observe-maintenance.ts';
-import { awaitsOldVersion, occupantsOf } from '../objects/recreate.ts';
+import { awaitsOldVersion, awaitsOtherServices, occupantsOf } from '../objects/recreate.ts';
 import { workloadKind } from '../objects/workload-kind.ts';
 
 export interface ApplicationInput extends AppRef {
@@ -137,7 +137,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   const { instances, handOvers } = await input.sessions.observe({ instances: withUsers, pods, tokens });
   const deployment = (of: string): Deployment | undefined => view.get('Deployment', { namespace, name: of });
   const database = databaseObservation(input, pods, silent);
-  const facts = { instances, database, occupants: occupantsOf(active.app, view, input) };
+  const facts = { instances, database, occupants: occupantsOf(active, view, input) };
   const rollouts = active.app.services.map(
     (service) => [service.name, rolloutOf(input, service, facts)] as const,
   );
@@ -209,9 +209,12 @@ interface RolloutFacts {
 
 function rolloutOf(input: ApplicationInput, service: Service, facts: RolloutFacts): RolloutObservation {
   const { view, active } = input;
-  const rollout = workloadRollout(input, service, facts);
+  const rollout = unlessFirstStarts(workloadRollout(input, service, facts), service, active, facts);
   if (rollout.state === 'absent' || !Object.hasOwn(facts.occupants, service.name)) return rollout;
-  const isWaiting = awaitsOldVersion(service, active.templates[service.name], facts.occupants);
+  const revisionOf = (name: string): string | undefined => active.templates[name];
+  const isWaiting =
+    awaitsOldVersion(service, revisionOf(service.name), facts.occupants) ||
+    awaitsOtherServices(service.name, active.serving?.closed ?? [], facts.occupants, revisionOf);
   const pods = view
     .of<Pod>('Pod', input)
     .filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
@@ -220,6 +223,23 @@ function rolloutOf(input: ApplicationInput, service: Service, facts: RolloutFact
   if (isWaiting)
     return { ...rollout, state: 'changing', problem: lost ?? 'waits until its old instances have stopped' };
   return lost === undefined || rollout.state === 'complete' ? rollout : { ...rollout, problem: lost };
+}
+
+/** A workload's status may arrive before that of its first pod, and it gets its other replicas only then. */
+function unlessFirstStarts(
+  rollout: RolloutObservation,
+  { name, changesSchema }: Service,
+  { templates }: ClusterResolvedApp,
+  { instances }: RolloutFacts,
+): RolloutObservation {
+  if (changesSchema !== true || rollout.state !== 'complete' || rollout.replicas === 0) return rollout;
+  const own = instances.filter(({ service, template }) => service === name && template === templates[name]);
+  if (own.some(({ state }) => state === 'ready')) return rollout;
+  return {
+    ...rollout,
+    state: 'changing',
+    problem: 'one instance starts first, because it may change the schema',
+  };
 }
 
 function workloadRollout(

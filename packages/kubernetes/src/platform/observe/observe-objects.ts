@@ -153,7 +153,7 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
     const key = `${object.kind} ${object.metadata.name}`;
     return known.has(key) || kept.has(key);
   };
-  const exclusive = occupantsOf(active.app, view, input);
+  const exclusive = occupantsOf(active, view, input);
   const isInTheWay = (kind: string, labels: Readonly<Record<string, string>> = {}): boolean =>
     ['Deployment', 'StatefulSet'].includes(kind) && Object.hasOwn(exclusive, labels[SERVICE_LABEL] ?? '');
   return ALL_OWNED_KINDS.flatMap((kind) => view.of(kind, { namespace, name }))

@@ -1,5 +1,6 @@
 /** Summarizes an App's kstatus conditions for a client that waits for it. Pure. */
 import { unquoted } from '@holdfast/base/text';
+import { ANNOTATIONS } from '../objects/names.ts';
 import { unadoptedRelease } from '../state/helm-release.ts';
 import type { AppObject, Condition } from './kinds.ts';
 
@@ -12,7 +13,10 @@ export interface Readiness {
 
 export function readinessOf(object: AppObject): Readiness {
   const seen = Number(object.status?.['observedGeneration'] ?? 0);
-  if (seen < (object.metadata.generation ?? 1) || unadoptedRelease(object) !== undefined)
+  // A request for a release without overlap may come with the same spec, and so the same generation.
+  const recreate = object.metadata.annotations?.[ANNOTATIONS.recreate];
+  const isNewRequest = recreate !== undefined && recreate !== object.status?.['observedRecreate'];
+  if (seen < (object.metadata.generation ?? 1) || isNewRequest || unadoptedRelease(object) !== undefined)
     return { state: 'unseen', message: 'the controller has not observed the latest change yet' };
   const stalled = appCondition(object, 'Stalled');
   const whole = object.status?.['stalledBecause'];

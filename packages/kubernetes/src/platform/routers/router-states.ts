@@ -3,7 +3,7 @@ import type * as z from 'zod';
 import { inUrl } from '@holdfast/base/network';
 import type { VersionProbes } from '@holdfast/engine/platform';
 import { sendOnce, withDefaultHost } from '@holdfast/engine/status';
-import { versionCounters } from '@holdfast/router/plan';
+import { trafficTotals, versionCounters } from '@holdfast/router/plan';
 import { instanceState, routerState, TOKEN_HEADER, type RouterState } from './router-state.ts';
 import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
@@ -51,6 +51,10 @@ export const routerStates: ConnectRouters = (pods, secret) => {
     probes: serving && {
       counters: async () =>
         (await Promise.all(routers.map((pod) => ask(pod, '/versions', versionCounters)))).filter(
+          (one) => one !== undefined,
+        ),
+      totals: async () =>
+        (await Promise.all(routers.map((pod) => ask(pod, '/totals', trafficTotals)))).filter(
           (one) => one !== undefined,
         ),
       smoke(request) {

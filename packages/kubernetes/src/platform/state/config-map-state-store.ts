@@ -4,11 +4,14 @@
  * in the App's annotations, where `kubectl` shows them.
  */
 import { defined, orUndefined, UserError } from '@holdfast/base';
-import type {
-  ControllerState,
-  ControllerStateStore,
-  Maintenance,
-  ReplicaSiteRole,
+import {
+  hasNewRecreateRequest,
+  type ControllerState,
+  type ControllerStateStore,
+  type Maintenance,
+  type RecreateRequests,
+  type Recreation,
+  type ReplicaSiteRole,
 } from '@holdfast/engine/platform';
 import { rolloutRequestsSchema, type RolloutRequests } from '@holdfast/engine/status';
 import type { Canaries } from '@holdfast/engine/watchers';
@@ -27,6 +30,8 @@ export interface PastRelease {
   /** An RFC 3339 timestamp. */
   readonly at: string;
   readonly spec: AppSpec;
+  /** It replaced the release before it without overlap, so a rollback must do the same. */
+  readonly wasRecreated?: true;
 }
 
 export interface ConfigMapStateInput {
@@ -62,7 +67,12 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const refused = stateEntryValue(memory?.data?.['refused']) as
       | { spec: string; reason: string }
       | undefined;
-    const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
+    const recreating = { recreation: recreationIn(memory), recreateRequests: recreateRequestsOf(object) };
+    // A version that failed beside the old one may work without it.
+    const isRefused =
+      refused?.spec !== undefined &&
+      refused.spec === digest(object.spec) &&
+      !hasNewRecreateRequest(recreating);
     return Promise.resolve({
       ...(active === undefined ? {} : { active }),
       ...(accepted === undefined ? {} : { accepted }),
@@ -70,6 +80,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...this.#contracting(),
       ...rollbackOf(object),
       ...defined({
+        ...recreating,
         canaries: canariesIn(memory),
         replicaSite: replicaIn(memory),
         rolloutRequests: rolloutRequestsOf(object),
@@ -86,6 +97,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
     refused,
     contracting,
     canaries,
+    recreation,
     replicaSite,
   }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
@@ -93,7 +105,8 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const before = historyOf(memory);
     const last = accepted === undefined ? undefined : this.#specs.get(accepted);
     const isNew = last !== undefined && digest(last) !== digest(before.at(-1)?.spec ?? null);
-    const history = isNew ? [...before, { at: new Date(now()).toISOString(), spec: last }] : before;
+    const how = isBeingRecreated(recreationIn(memory)) ? { wasRecreated: true } : {};
+    const history = isNew ? [...before, { at: new Date(now()).toISOString(), spec: last, ...how }] : before;
     const entries = {
       ...this.#written('inForce', active),
       ...this.#written('accepted', accepted),
@@ -101,6 +114,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
         contracting: JSON.stringify(contracting),
         replica: JSON.stringify(replicaSite),
         canaries: JSON.stringify(unlessEmpty(canaries)),
+        recreation: JSON.stringify(recreation),
       }),
       ...(refused === undefined
         ? {}
@@ -193,6 +207,23 @@ export function replicaIn(memory: ConfigMap | undefined): ReplicaSiteRole | unde
 
 function canariesIn(memory: ConfigMap | undefined): Canaries | undefined {
   return unlessEmpty(mapIn(memory?.data?.['canaries']) as Canaries);
+}
+
+function recreationIn(memory: ConfigMap | undefined): Recreation | undefined {
+  const stored = mapIn(memory?.data?.['recreation']);
+  return 'taken' in stored ? (stored as unknown as Recreation) : undefined;
+}
+
+function isBeingRecreated(recreation: Recreation | undefined): boolean {
+  return recreation?.isPending === true && recreation.services.length > 0;
+}
+
+export function recreateRequestsOf({
+  metadata: { annotations = {} },
+}: AppObject): RecreateRequests | undefined {
+  const ids = Object.entries(mapIn(annotations[ANNOTATIONS.recreateRestarts]));
+  const restarts = unlessEmpty(Object.fromEntries(ids.map(([service, id]) => [service, String(id)])));
+  return unlessEmpty(defined({ release: annotations[ANNOTATIONS.recreate], restarts }));
 }
 
 export function rolloutRequestsOf({ metadata }: AppObject): RolloutRequests | undefined {

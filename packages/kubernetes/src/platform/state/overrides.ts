@@ -4,6 +4,7 @@ import { requireService, requireWithinBounds, type RolloutRequests } from '@hold
 import type { App } from '@holdfast/spec';
 import {
   maintenanceOf,
+  recreateRequestsOf,
   restartsOf,
   scaleOf,
   type ScaleOverride,
@@ -31,11 +32,23 @@ export function scaleAnnotations(
   return { [ANNOTATIONS.scale]: JSON.stringify(Object.fromEntries(overrides)) };
 }
 
-/** @throws UserError for an unknown service */
-export function restartAnnotations(object: AppObject, app: App, service: string): Annotations {
+/**
+ * @param recreate the id of the request, for a restart without overlap
+ * @throws UserError for an unknown service
+ */
+export function restartAnnotations(
+  object: AppObject,
+  app: App,
+  service: string,
+  recreate?: string,
+): Annotations {
   const { name } = requireService(app, service);
   const before = restartsOf(object);
-  return { [ANNOTATIONS.restarts]: JSON.stringify({ ...before, [name]: (before[name] ?? 0) + 1 }) };
+  const requests = { ...recreateRequestsOf(object)?.restarts, [name]: recreate };
+  return {
+    [ANNOTATIONS.restarts]: JSON.stringify({ ...before, [name]: (before[name] ?? 0) + 1 }),
+    ...(recreate !== undefined && { [ANNOTATIONS.recreateRestarts]: JSON.stringify(requests) }),
+  };
 }
 
 export function rolloutAnnotations(object: AppObject, requests: RolloutRequests): Annotations {

@@ -16,6 +16,8 @@ export function eventOf(step: ReleaseStep | ClusterStep): AppEvent | undefined {
       return step.changes.length === 0
         ? undefined
         : { reason: 'Canary', action: 'Release', note, type: 'Normal' };
+    case 'update-recreation':
+      return { reason: 'Recreate', action: 'Release', note, type: 'Normal' };
     case 'accept':
       return { reason: 'Accepted', action: 'Release', note, type: 'Normal' };
     case 'roll-back':

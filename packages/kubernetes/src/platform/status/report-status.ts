@@ -2,6 +2,7 @@
 import { defined, valueAt } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { KubeClient } from '@holdfast/kube';
+import { ANNOTATIONS } from '../objects/names.ts';
 import { differenceOf } from '../observe/difference.ts';
 import type { AppObject, Condition } from '../observe/kinds.ts';
 
@@ -30,6 +31,7 @@ export async function reportStatus(
     services: withEpochs(detail['services'], app.status?.['services']),
     migrations: withCounts(detail['migrations'], app.status?.['migrations']),
     observedGeneration: app.metadata.generation ?? 0,
+    ...defined({ observedRecreate: app.metadata.annotations?.[ANNOTATIONS.recreate] }),
     controllerVersion: version(),
     conditions: conditions.map((condition) => dated(condition, before, now)),
   };

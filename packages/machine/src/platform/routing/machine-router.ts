@@ -21,6 +21,7 @@ import {
   MaintenanceDrain,
   RouterFiles,
   TrafficGuard,
+  TrafficMeter,
   type ObservedRouter,
 } from '@holdfast/router/runtime';
 import type { OwnerTable } from '@holdfast/router/tables';
@@ -55,6 +56,7 @@ export interface MachineRouterDependencies {
 }
 
 export class MachineRouter {
+  readonly meter: TrafficMeter;
   readonly #deps: MachineRouterDependencies;
   readonly #haproxy: HaproxyRouter;
   readonly #guard: TrafficGuard;
@@ -71,6 +73,7 @@ export class MachineRouter {
     this.#files = new RouterFiles(deps.state.routing);
     const socket = new RuntimeSocket(routerSocket(deps.state));
     this.#haproxy = new HaproxyRouter(socket);
+    this.meter = new TrafficMeter(routerSocket(deps.state));
     this.#guard = new TrafficGuard(socket);
     this.#drain = new MaintenanceDrain(socket);
     this.#changes = new RouterChanges({
@@ -137,10 +140,13 @@ export class MachineRouter {
   async reload(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
     const dueSince = performance.now();
     while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
-    await this.#changes.reload(await this.#structure(prepared, instances)).catch(async (error: unknown) => {
-      const taken = await takenPort(prepared.app.router.host, this.#newPorts(prepared));
-      throw taken === undefined ? error : new OperationError(taken, { cause: error });
-    });
+    const next = await this.#structure(prepared, instances);
+    await this.meter
+      .across(() => this.#changes.reload(next))
+      .catch(async (error: unknown) => {
+        const taken = await takenPort(prepared.app.router.host, this.#newPorts(prepared));
+        throw taken === undefined ? error : new OperationError(taken, { cause: error });
+      });
     this.#releaseFixedPorts();
     // An ACME challenge that has failed may succeed on the new address or port.
     this.retry();
@@ -213,6 +219,11 @@ export class MachineRouter {
     return {
       counters: () =>
         this.#haproxy.versionCounters().then(
+          (one) => [one],
+          () => [],
+        ),
+      totals: () =>
+        this.meter.totals().then(
           (one) => [one],
           () => [],
         ),

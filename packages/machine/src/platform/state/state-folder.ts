@@ -40,6 +40,8 @@ export interface StateFolder {
   readonly databaseRecord: string;
   /** It exists while a new database waits for `database.initialData`. */
   readonly initialDataHold: string;
+  /** It exists if the last `up` had `--recreate`. */
+  readonly recreateRequest: string;
   /** Cached results of migration dry runs. It can be deleted at any time. */
   readonly rehearsals: string;
   /** The compile cache of Node.js services. It can be deleted at any time. */
@@ -77,6 +79,7 @@ export function stateFolder(
     databaseLease: join(root, 'database-lease'),
     databaseRecord: join(root, 'database-record.json'),
     initialDataHold: join(root, 'awaits-initial-data'),
+    recreateRequest: join(root, 'recreate-request'),
     rehearsals: join(root, 'rehearsals'),
     compiled: join(root, 'compiled'),
     sockets: fits ? inside : short,
