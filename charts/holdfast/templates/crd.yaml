@@ -1939,6 +1939,9 @@ spec:
                   type: integer
                   format: int64
                   description: The generation of the App that the rest of the status describes.
+                observedRecreate:
+                  type: string
+                  description: The annotation holdfast.dev/recreate that the rest of the status describes.
                 controllerVersion:
                   type: string
                   description: The version of Holdfast that has written this status.
@@ -2044,6 +2047,73 @@ spec:
                             type: string
                             description: What happened for one URL.
                           x-kubernetes-list-type: atomic
+                lastRelease:
+                  type: object
+                  description: What users saw during the last release. A restart of the controller clears it.
+                  properties:
+                    since:
+                      type: integer
+                      format: int64
+                      description: When the release began, in ms since the epoch.
+                    state:
+                      type: string
+                      description: running, watching (it is ready, and the verdict waits for more requests) or ended.
+                    services:
+                      type: array
+                      items:
+                        type: object
+                        description: One service that had traffic.
+                        properties:
+                          name:
+                            type: string
+                            description: The name of the service.
+                          verdict:
+                            type: string
+                            description: passed, unjudged (too few requests, or it was down before), suspect (worse, but not proven) or worse.
+                          during:
+                            type: object
+                            description: Its traffic during the release.
+                            properties:
+                              responses:
+                                type: integer
+                                format: int64
+                                description: How many requests got a response.
+                              errors:
+                                type: integer
+                                format: int64
+                                description: How many of those failed, with a status of 500 or more.
+                              rejected:
+                                type: integer
+                                format: int64
+                                description: How many got a status from 400 to 499.
+                              pages:
+                                type: integer
+                                format: int64
+                                description: How many got the maintenance page of a release without overlap.
+                          before:
+                            type: object
+                            description: Its traffic just before the release.
+                            properties:
+                              responses:
+                                type: integer
+                                format: int64
+                                description: How many requests got a response.
+                              errors:
+                                type: integer
+                                format: int64
+                                description: How many of those failed, with a status of 500 or more.
+                              rejected:
+                                type: integer
+                                format: int64
+                                description: How many got a status from 400 to 499.
+                              pages:
+                                type: integer
+                                format: int64
+                                description: How many got the maintenance page of a release without overlap.
+                      x-kubernetes-list-type: atomic
+                    gap:
+                      type: string
+                      description: Why some requests were not counted.
                 services:
                   type: array
                   items:
