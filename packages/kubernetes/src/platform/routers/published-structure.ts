@@ -47,6 +47,7 @@ const publishedStructure = z.object({
   maintenance: z
     .object({ page: z.string(), retryAfter: z.int(), allow: z.array(name).readonly(), token: name })
     .optional(),
+  closed: z.object({ services: z.array(name).readonly(), page: z.string() }).optional(),
   unavailablePage: z.string().optional(),
   /** See `earlierVersions`. It changes without the generation, and so without a reload. */
   earlierVersions: z.array(z.array(name).readonly()).readonly().optional(),

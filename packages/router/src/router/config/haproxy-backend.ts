@@ -43,6 +43,7 @@ import { SYNCED_FLAG, WAIT_FOR_SYNC } from './wait-for-sync.ts';
 import { canaryServerLines, versionLines } from './canary-lines.ts';
 import { EVENT_STREAM_LINE } from './event-streams.ts';
 import { latencyLines } from './latency-lines.ts';
+import { closedLines } from './maintenance-lines.ts';
 
 /** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';
@@ -64,7 +65,7 @@ export function stickTableKey(user: string): string {
 /** The server that forwards to the next worker. No instance can have this name. */
 export const NEXT_WORKER = 'holdfast_next';
 /** No instance can have this id. */
-const NEXT_ID = 2_147_483_647;
+export const NEXT_ID = 2_147_483_647;
 /**
  * A stopping worker still serves one last request on each keep-alive connection. It empties its stick table after
  * syncing it to the next worker, and gets no more updates about tables, instances or released users. So it forwards
@@ -93,6 +94,7 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     ...(stateful?.isPreferred === true ? STAND_IN_LINES : ['  balance roundrobin']),
     ...(backend.hasTcpCheck === true ? [] : httpCheckLines(service, backend.readyPath)),
     ...checkTimeout(backend),
+    ...closedLines(service, spec),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
     ...retryLines(backend, spec),
     ...latencyLines(backend),
