@@ -2104,6 +2104,10 @@ spec:
                                 type: integer
                                 format: int64
                                 description: How many got the maintenance page of a release without overlap.
+                              cut:
+                                type: integer
+                                format: int64
+                                description: How many were cut off before they had ended.
                           before:
                             type: object
                             description: Its traffic just before the release.
@@ -2124,6 +2128,10 @@ spec:
                                 type: integer
                                 format: int64
                                 description: How many got the maintenance page of a release without overlap.
+                              cut:
+                                type: integer
+                                format: int64
+                                description: How many were cut off before they had ended.
                       x-kubernetes-list-type: atomic
                     gap:
                       type: string
@@ -2140,6 +2148,9 @@ spec:
                       stateful:
                         type: boolean
                         description: Whether it keeps its users' sessions in memory.
+                      sharesSessions:
+                        type: boolean
+                        description: Whether its affinity is only preferred, so that no session ends with an instance.
                       wanted:
                         type: integer
                         format: int64

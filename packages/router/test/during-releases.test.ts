@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request, type ClientRequest } from 'node:http';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { BackendSpec } from '../src/router/config/router-spec.ts';
+import { addCounts } from '../src/router/runtime/counters-schema.ts';
+import { TrafficMeter } from '../src/router/runtime/traffic-meter.ts';
 import { RequestProgress } from '../src/router/runtime/request-progress.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';
@@ -110,6 +113,17 @@ test("an asset that no version has gets the service's own response", () =>
     assert.deepEqual(await repeated('/single/assets/new.js?miss=403'), new Set(['403 own page']));
   }));
 
+test('the counters show the responses that users got, and not the misses', () =>
+  inRelease(async () => {
+    const meter = new TrafficMeter(join(router.folder, 'runtime.sock'));
+    const counts = async () => (await meter.totals()).services['web'] ?? assert.fail();
+    const earlier = await counts();
+    for (const path of ['/assets/new.js', '/assets/new.js?miss=200', '/assets/gone.js']) await repeated(path);
+    const expected = { responses: 72, errors: 0, rejected: 24, pages: 0 };
+    await eventually('all have ended', async () => addCounts(await counts(), earlier, -1).responses >= 72);
+    assert.deepEqual(addCounts(await counts(), earlier, -1), expected);
+  }));
+
 test('pages, calls, writes, errors and redirected images are sent once', () =>
   inRelease(async () => {
     const requests = [
@@ -178,4 +192,19 @@ test('a drain waits for uploads and responses that make progress, also from befo
   assert.equal(await count(), 0);
   upload.write(Buffer.alloc(100_000));
   await eventually('the upload counts again', async () => (await count()) === 1);
+});
+
+test('an upload and a response that the removal of their instance cuts off are counted', async () => {
+  const options = { host: HOST, port: router.port, agent: false };
+  const upload = request({ ...options, path: '/single/slow', method: 'PUT' }).on('error', () => undefined);
+  upload.write('a');
+  const [response] = await once(request({ ...options, path: '/single/events' }).end(), 'response');
+  response.on('error', () => undefined);
+  await eventually(
+    'both have arrived',
+    async () => (await router.router.observe()).backends['single']?.servers[0]?.currentSessions === 2,
+  );
+  await router.router.removeServer('single', 'old-1', 0);
+  const meter = new TrafficMeter(join(router.folder, 'runtime.sock'));
+  await eventually('both are counted', async () => (await meter.totals()).services['single']?.cut === 2);
 });

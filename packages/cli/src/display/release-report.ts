@@ -48,6 +48,10 @@ const NOTES: Readonly<Record<ServiceReport['verdict'], string>> = {
 
 function describeService({ verdict, during, before }: ServiceReport): string {
   const pages = during.pages === 0 ? '' : `, and ${during.pages} more got the maintenance page`;
+  const cut =
+    during.cut === undefined
+      ? ''
+      : `. ${counted(during.cut, 'upload, download or stream', 'uploads, downloads or streams')} got cut off`;
   // Some 4xx are normal, so they are only shown if their share has grown.
   const showsRejected = share(during.rejected, during) > share(before.rejected, before) + NOTABLE_SHARE;
   const figures = (counts: ServiceReport['during']): string =>
@@ -55,7 +59,7 @@ function describeService({ verdict, during, before }: ServiceReport): string {
     (showsRejected ? `, ${counts.rejected} got 4xx${percent(counts.rejected, counts)}` : '');
   const earlier =
     before.responses === before.pages ? 'there were none before' : `before it, ${figures(before)}`;
-  return `${figures(during)}${pages}; ${earlier}${NOTES[verdict]}`;
+  return `${figures(during)}${pages}; ${earlier}${NOTES[verdict]}${cut}`;
 }
 
 const NOTABLE_SHARE = 0.05;

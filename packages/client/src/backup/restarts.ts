@@ -38,7 +38,7 @@ export function restartsAfter(
 
 /** Whether an old instance keeps its users until their sessions end. */
 function holdsUsers({ stateful }: Service): boolean {
-  return stateful !== undefined && !stateful.handoff;
+  return stateful !== undefined && !stateful.handoff && stateful.affinity !== 'preferred';
 }
 
 /** Returns what the user should know before agreeing, one sentence each. */

@@ -8,6 +8,7 @@ const counts = (description: string) =>
       errors: z.int().describe('How many of those failed, with a status of 500 or more.'),
       rejected: z.int().describe('How many got a status from 400 to 499.'),
       pages: z.int().describe('How many got the maintenance page of a release without overlap.'),
+      cut: z.int().describe('How many were cut off before they had ended.').exactOptional(),
     })
     .describe(description)
     .readonly();

@@ -184,7 +184,7 @@ const STATUS: Complete<Status> = {
       {
         name: 'web',
         verdict: 'passed',
-        during: { responses: 9, errors: 1, rejected: 1, pages: 1 },
+        during: { responses: 9, errors: 1, rejected: 1, pages: 1, cut: 1 },
         before: { responses: 9, errors: 1, rejected: 1, pages: 1 },
       },
     ],
@@ -214,6 +214,7 @@ const STATUS: Complete<Status> = {
     {
       name: 'login',
       stateful: true,
+      sharesSessions: true,
       held: 'maintenance is on',
       wanted: 2,
       ready: 1,

@@ -108,7 +108,7 @@ class WatchedRelease {
 
   get report(): ReleaseReport {
     const services = (this.#services ?? [])
-      .filter(({ during }) => during.responses > 0)
+      .filter(({ during }) => during.responses > 0 || during.cut !== undefined)
       .map(({ name, verdict, during, before }) => ({ name, verdict, during, before }));
     const gap = this.#readings.size > 0 ? this.#gap : 'no router has reported its counts';
     return { since: this.#since, state: this.state, services, ...defined({ gap }) };

@@ -9,6 +9,7 @@
  * Between releases the map has no versions, and then no request takes this path.
  */
 import { token } from '@holdfast/base/haproxy';
+import { LATENCY_TABLE } from './latency-lines.ts';
 import { ASSET_ACL_LINES, IS_ASSET, IS_CODE } from './request-kinds.ts';
 import { configuredHosts, hostLines, NAMED_HOST_VARIABLE } from './request-conditions.ts';
 import { routeLines } from './route-lines.ts';
@@ -80,6 +81,7 @@ export function assetSections(spec: RouterSpec): string[] {
     `  http-request track-sc1 req.fhdr(${ID_HEADER})`,
     `  http-request del-header ${ID_HEADER}`,
     `  http-request set-var(txn.version_number) sc_http_req_cnt(1),sub(1) if { sc_http_req_cnt(1) 2:${MOST_VERSIONS + 1} }`,
+    '  http-request set-var(txn.repeated) bool(true) if { sc_http_req_cnt(1) gt 1 }',
     '  http-request set-var(txn.first) bool(true) if { sc_http_req_cnt(1) 1 }',
     ...ASSET_ACL_LINES,
     `  http-request set-var(txn.code) bool(true) if ${IS_CODE}`,
@@ -110,6 +112,14 @@ const MISS_LINES = [
   .concat(`  http-after-response del-header Set-Cookie if ${ASKS_VERSION}`);
 
 const ASKED = 'var(txn.asked)';
+/** Each repeated attempt follows one miss. They are counted under this prefix, with the counter that would otherwise time them. */
+const MISSED = 'missed:';
+
+/** Returns the number of a service's 404s that were retried, from the reply to `show table` for the latencies. */
+export function missedAssets(reply: string, service: string): number {
+  const line = reply.split('\n').find((one) => one.includes(` key=${MISSED}${service} `));
+  return Number(/\bconn_cnt=(\d+)/.exec(line ?? '')?.[1] ?? 0);
+}
 
 /**
  * Returns the rules with which a service's backend finds the instance to ask. It may be draining, since the old version's last
@@ -118,9 +128,9 @@ const ASKED = 'var(txn.asked)';
 export function askedInstanceLines(service: string): string[] {
   return [
     `  force-persist if ${ASKS_VERSION}`,
+    `  http-request track-sc2 str(${MISSED}${service}) table ${LATENCY_TABLE} if { var(txn.repeated) -m found }`,
     `  http-request set-var(txn.asked) var(txn.version_number),concat(/${service}),map_str(${VERSIONS_FILE},none)`,
     `  http-request return status 404 if { ${ASKED} -m str none }`,
-    `  http-request unset-var(txn.began) if ${ASKS_VERSION}`,
   ];
 }
 

@@ -34,6 +34,8 @@ const responseCounts = z.object({
   rejected: z.int(),
   /** Those with the maintenance page, while a release had closed the service. */
   pages: z.int(),
+  /** Those that the instance or the router broke off without an error status. Absent if there are none. */
+  cut: z.int().exactOptional(),
 });
 
 export type ResponseCounts = Readonly<z.infer<typeof responseCounts>>;
@@ -42,12 +44,13 @@ export const NO_RESPONSES: ResponseCounts = { responses: 0, errors: 0, rejected:
 
 /** Returns `a + b`, or with the factor -1 `a - b`. */
 export function addCounts(a: ResponseCounts, b: ResponseCounts, factor: 1 | -1 = 1): ResponseCounts {
-  const sum = (key: keyof ResponseCounts): number => Math.max(0, a[key] + factor * b[key]);
+  const sum = (key: keyof ResponseCounts): number => Math.max(0, (a[key] ?? 0) + factor * (b[key] ?? 0));
   return {
     responses: sum('responses'),
     errors: sum('errors'),
     rejected: sum('rejected'),
     pages: sum('pages'),
+    ...(sum('cut') > 0 && { cut: sum('cut') }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Reads the counters of one HAProxy worker from which its traffic is computed. */
 import { total, type Histogram } from '@holdfast/base/metrics';
 import { NEXT_ID, NEXT_WORKER } from '../config/haproxy-backend.ts';
+import { missedAssets } from '../config/skew-protection.ts';
 import type { ResponseCounts } from './counters-schema.ts';
 import { infoField, sessionTables, table } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
@@ -42,11 +43,16 @@ export function parseCounters(reply: string): TrafficCounters {
     const passedOn = rows.find((one) => one['pxname'] === name && one['svname'] === NEXT_WORKER);
     const count = (column: string): number => (Number(row[column]) || 0) - (Number(passedOn?.[column]) || 0);
     const pages = count('dreq');
+    // A response that had begun counts as aborted, and an upload without one has no status.
+    const cut = count('srv_abrt') + count('hrsp_other');
+    // No user has seen these.
+    const misses = missedAssets(reply, name);
     const counters = {
-      responses: total(RESPONSE_COLUMNS.map(count)),
+      responses: Math.max(0, total(RESPONSE_COLUMNS.map(count)) - misses),
       errors: Math.max(0, count('hrsp_5xx') - pages),
-      rejected: count('hrsp_4xx'),
+      rejected: Math.max(0, count('hrsp_4xx') - misses),
       pages,
+      ...(cut > 0 && { cut }),
       latency: Number(row['rtime']) || 0,
     };
     const sessions = sticky.get(name);
