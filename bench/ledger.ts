@@ -52,11 +52,11 @@ export const ledger: Bench = {
       await ledgers.until('ledger', 'leading');
       const client = ledgers.client('ledger');
       const mariadb = findProcesses(`--defaults-file=${server.configuration.paths.defaults}`);
-      const processor = (): number => sum([...mariadb, ...findProcesses('ledger', 'serve')].map(cpuSeconds));
+      const cpuTime = (): number => sum([...mariadb, ...findProcesses('ledger', 'serve')].map(cpuSeconds));
       progress(`${TURNS} turns of ${OPEN_RATE} entries a second for ${OPEN_SECONDS} s`);
       const times = await measureTimes(client, jetStream);
       progress(`${TURNS} turns of ${ENTRIES} entries with ${PAYLOAD.length} bytes`);
-      const rates = await measureRates({ connection, client, jetStream, processor });
+      const rates = await measureRates({ connection, client, jetStream, cpuTime });
       const { p99: value } = await openTurn(client, 'after');
       const about = 'one more turn, by a client that has had thousands of concurrent appends';
       return [...rates, ...times, { name: 'ledger.p99-after', value, unit: 'ms', about }];
@@ -78,10 +78,10 @@ interface Measured {
   readonly client: Ledger;
   readonly jetStream: JetStream | undefined;
   /** Returns the CPU time of the ledger and MariaDB so far, in seconds. */
-  readonly processor: () => number;
+  readonly cpuTime: () => number;
 }
 
-async function measureRates({ connection, client, jetStream, processor }: Measured): Promise<Measurement[]> {
+async function measureRates({ connection, client, jetStream, cpuTime }: Measured): Promise<Measurement[]> {
   const rates = {
     plain: [] as number[],
     appended: [] as number[],
@@ -91,14 +91,14 @@ async function measureRates({ connection, client, jetStream, processor }: Measur
   const used = { plain: 0, appended: 0 };
   for (let turn = 0; turn < TURNS; turn += 1) {
     const name = String(turn);
-    const begin = processor();
+    const begin = cpuTime();
     rates.plain.push(await plainRate(connection, ENTRIES, name));
-    const middle = processor();
+    const middle = cpuTime();
     rates.appended.push(
       await rateOf((key) => client.append('appended', { key, payload: PAYLOAD }), ENTRIES, name),
     );
     used.plain += middle - begin;
-    used.appended += processor() - middle;
+    used.appended += cpuTime() - middle;
     await submitAll(connection, turn);
     rates.submitted.push(await timed(ENTRIES, () => client.receipt('submitted', `${turn}-${ENTRIES - 1}`)));
     if (jetStream !== undefined)

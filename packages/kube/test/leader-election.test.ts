@@ -122,7 +122,7 @@ test('a process that was frozen knows immediately that its term is over, before 
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, times.renewDeadline + 10);
   assert.equal(term?.stillLeading(), false);
   assert.ok(term.signal.aborted);
-  await eventually('it leads anew', () => one.leads());
+  await eventually('it leads again', () => one.leads());
   assert.equal(term.stillLeading(), false);
 });
 

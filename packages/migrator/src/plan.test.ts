@@ -128,8 +128,8 @@ test('a failed file may be edited from the failed statement on, not before', () 
   const rows = ending(journalOf(two.files.slice(1), 2), { state: 'failed', error: 'no' });
   const first = { 'V1__a.sql': 'CREATE TABLE a (x INT);' };
   const journal = [...journalOf(one.files), ...rows];
-  const mended = setOf({ ...first, 'V2__b.sql': 'SET @a = 1; CREATE TABLE c (x INT);' });
-  const plan = planMigrations(mended, journal, live);
+  const fixed = setOf({ ...first, 'V2__b.sql': 'SET @a = 1; CREATE TABLE c (x INT);' });
+  const plan = planMigrations(fixed, journal, live);
   assert.ok(plan.kind === 'run');
   assert.deepEqual(
     plan.files.map(({ from }) => from),
@@ -140,7 +140,7 @@ test('a failed file may be edited from the failed statement on, not before', () 
   const status = summary(fileStatuses(two, journal), false);
   assert.equal(status.state, 'failed');
   assert.match(status.problem ?? '', /V2__b\.sql:1: statement 2 failed: no/);
-  assert.equal(summary(fileStatuses(mended, journal), false).state, 'pending');
+  assert.equal(summary(fileStatuses(fixed, journal), false).state, 'pending');
 });
 
 test('a file that is gone, and one that comes too late, are refused', () => {

@@ -21,8 +21,8 @@ test('a statement is not run on the table whose name a temporary one had', () =>
   withDatabase(server, async ({ run, rows }) => {
     const broken = setOf({ ...tables, 'V2__x.sql': `${copy} INSERT INTO aa VALUES (1); ${rest}` });
     await assert.rejects(run(broken), MigrationFailure);
-    const mended = { ...tables, 'V2__x.sql': `${copy} INSERT INTO a VALUES (1); ${rest}` };
-    await assert.rejects(run(setOf(mended)), (error) => {
+    const fixed = { ...tables, 'V2__x.sql': `${copy} INSERT INTO a VALUES (1); ${rest}` };
+    await assert.rejects(run(setOf(fixed)), (error) => {
       assert.ok(error instanceof MigrationRefused);
       assert.match(error.message, /V2__x\.sql:1: statement 3 may need the temporary table log/);
       return true;

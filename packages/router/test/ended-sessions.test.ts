@@ -103,7 +103,7 @@ test('a logged-out user follows the table, delays no drain, and is sticky again 
   assert.equal((await login.ask('ann')).body, 'login-2');
   assert.equal((await login.ask('bob')).body, 'login-1');
   await router.publishTable(steadyTable(moved, 'login', equallyWeighted(['login-1'])));
-  assert.equal((await login.ask('ann')).body, 'login-2', 'a session that began anew is kept');
+  assert.equal((await login.ask('ann')).body, 'login-2', 'a session that began again is kept');
   assert.equal(await router.pinOf('login', 'ann'), 'login-2');
 });
 

@@ -46,7 +46,7 @@ const CUTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     await flip(source, second);
     await cluster.tell();
   },
-  'the source stands still while the table is published': async ({ cluster, source, flip }) => {
+  'the source hangs while the table is published': async ({ cluster, source, flip }) => {
     source.child.kill('SIGSTOP');
     await flip(source);
     source.child.kill('SIGCONT');
@@ -74,7 +74,7 @@ function all<T>(found: T | undefined): T {
 const SHORT = [
   'the source dies before the table is published',
   'the controller dies when only the target has been told the table',
-  'the source stands still while the table is published',
+  'the source hangs while the table is published',
 ];
 
 for (const [what, cut] of Object.entries(CUTS)) {

@@ -345,7 +345,7 @@ test('without a primary, logins succeed, statements get an error that says so, a
 });
 
 test('only so many connections wait', async (t) => {
-  // Time stands still, so that none of them is greeted without a server.
+  // Time is frozen, so that none of them is greeted without a server.
   const { now } = proxied;
   t.mock.getter(ProxiedServer.prototype, 'now', () => now);
   proxied.offer('closed');

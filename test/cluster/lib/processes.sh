@@ -32,7 +32,7 @@ cgroup_delegate() { # FOLDER
   fi
   echo "+${controllers// / +}" > "$1/cgroup.subtree_control"
 }
-# A cluster of ten processes and more would otherwise get no more processor time than any single one beside it, a test's load
+# A cluster of ten processes and more would otherwise get no more CPU time than any single one beside it, a test's load
 # say, and have its pods stand still for seconds, which no cluster with machines of its own does.
 cgroup_favour() { # FOLDER; ten times the usual
   if [ -f "$1/cpu.shares" ]; then echo 10240 > "$1/cpu.shares"; elif [ -f "$1/cpu.weight" ]; then echo 1000 > "$1/cpu.weight"; fi

@@ -189,7 +189,7 @@ export function controller(resources: AsyncDisposableStack): void {
       await holdfast.client.remove(RESOURCE_TYPES[kind as keyof typeof RESOURCE_TYPES], metadata);
     await app.until('all of them are there again', REACTION, async () => {
       const now = await ownedObjects(app);
-      return needed.every((old) => now.some((object) => isAnew(object, old)));
+      return needed.every((old) => now.some((object) => isRecreated(object, old)));
     });
     await app.ready();
     await repaired();
@@ -232,7 +232,7 @@ export function controller(resources: AsyncDisposableStack): void {
   });
 }
 
-function isAnew({ kind, metadata }: KubeObject, old: KubeObject): boolean {
+function isRecreated({ kind, metadata }: KubeObject, old: KubeObject): boolean {
   const isSameName = kind === old.kind && metadata.name === old.metadata.name;
   return isSameName && metadata.uid !== old.metadata.uid && metadata.deletionTimestamp === undefined;
 }

@@ -67,7 +67,7 @@ const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, Re
     /services: missing\n.*Change the spec/,
   ],
   [
-    'the spec can’t be used, and what was in force is well',
+    'the spec can’t be used, and the active one is well',
     { status: READY, problem: 'services: missing' },
     'FFT',
     'InvalidSpec',

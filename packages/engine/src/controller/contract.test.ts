@@ -60,7 +60,7 @@ interface Seen {
   readonly desired?: Partial<Desired>;
 }
 
-/** The second version is in force, and its contract is pending, unless said otherwise. */
+/** The second version is active, and its contract is pending, unless said otherwise. */
 function input({
   instances = NEW,
   contract = PENDING,
@@ -159,7 +159,7 @@ test('the next set waits for a contract that runs automatically, and not for one
   const before = { observed: { migrations: { applied: 0, ...migrations, contract: PENDING } } };
   assert.equal(steps(before), 0);
   const failing = [instance('pages-3', 'p2', { state: 'starting', failed: true }), old];
-  assert.equal(steps({ ...before, instances: failing }), 1, 'the next may be what mends it');
+  assert.equal(steps({ ...before, instances: failing }), 1, 'the next may be what fixes it');
   for (const state of ['held', 'none', 'applied'] as const) {
     const contract = { ...PENDING, state };
     assert.equal(steps({ observed: { migrations: { applied: 0, ...migrations, contract } } }), 1, state);
@@ -189,7 +189,7 @@ test('only a database that no version uses gets everything at once', () => {
   };
   assert.equal(extent({}, []), 'everything');
   assert.equal(extent({}, [instance('a', 'p2', { state: 'starting' })]), 'everything', 'it waits in its pod');
-  assert.equal(extent({}, [instance('a', 'p1')]), 'expand', 'what was in force is forgotten, and runs');
+  assert.equal(extent({}, [instance('a', 'p1')]), 'expand', 'the active version is forgotten, and runs');
   assert.equal(extent({ active: ONE }, []), 'expand');
 });
 

@@ -387,7 +387,7 @@ export interface Observation {
   /** Machine only, and absent unless a service has a stable address. */
   readonly serviceProxy?: ServiceProxyObservation;
   /** Machine only: the number of CPUs that all processes share. */
-  readonly processors?: number;
+  readonly cpus?: number;
   /** The latest load sample, if Holdfast itself autoscales a service. */
   readonly load?: LoadSample;
   /** The handoff activity of each service with handoff. */

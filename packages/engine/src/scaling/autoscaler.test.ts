@@ -84,10 +84,10 @@ test('one sample at most doubles the count', () => {
 
 test('on a machine, CPU load never scales beyond the number of CPUs', () => {
   const one = service({ min: 1, max: 9, cpu: 50 });
-  const count = (processors: number): number | undefined => {
+  const count = (cpus: number): number | undefined => {
     const look = (at: number, cpu: number): LoadSample => ({
       at,
-      processors,
+      cpus,
       instances: new Map(['a', 'b', 'c'].map((id) => [id, { cpu }])),
     });
     const ids = ['a', 'b', 'c'];
@@ -106,7 +106,7 @@ test('it scales down only after the load has stayed lower for the whole stabiliz
   const looks = STABILIZATION_WINDOW_MS / LOOK;
   const loads = [...steady(900, 10), ...steady(250, looks - 2), 900, ...steady(250, looks + 3)];
   const { counts, changes } = play({ min: 2, max: 10, sessions: 100 }, loads, 'sessions');
-  assert.equal(counts[8 + looks], 9, 'the short rise has begun the wait anew');
+  assert.equal(counts[8 + looks], 9, 'the short rise has begun the wait again');
   assert.equal(counts.at(-1), 3);
   assert.ok(changes <= 4, `${changes} changes`);
 });

@@ -18,7 +18,7 @@ export interface LoadSample {
   /** The load of each ready instance, by run id. */
   readonly instances: ReadonlyMap<string, InstanceLoad>;
   /** The number of CPUs that all instances share. More instances than that would get no more CPU. */
-  readonly processors?: number;
+  readonly cpus?: number;
 }
 
 /** A recommended instance count, and a description of the reason. */
@@ -67,7 +67,7 @@ export function recommendCount({ instances }: Service, looks: SamplePair): Scale
     const amounts = looks.ids.flatMap((id) => amountOf(id, limit, looks) ?? []);
     if (amounts.length === 0) return [];
     const total = amounts.reduce((sum, one) => sum + one);
-    return [recommendationOf({ limit, each, total }, amounts.length, looks.now.processors)];
+    return [recommendationOf({ limit, each, total }, amounts.length, looks.now.cpus)];
   });
   return advices.toSorted((a, b) => b.count - a.count)[0];
 }
@@ -88,11 +88,11 @@ function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: Sample
 function recommendationOf(
   { limit, total, each }: Measured,
   instances: number,
-  processors = Infinity,
+  cpus = Infinity,
 ): ScaleRecommendation {
   const use = total / (each * instances);
   const count = Math.abs(use - 1) <= TOLERANCE ? instances : Math.ceil(total / each);
-  const most = limit === 'cpu' ? Math.max(instances, processors) : Infinity;
+  const most = limit === 'cpu' ? Math.max(instances, cpus) : Infinity;
   const reason = `${IN_WORDS[limit](total)}, and the target for each is ${IN_WORDS[limit](each)}`;
   return { count: Math.min(count, most), reason };
 }

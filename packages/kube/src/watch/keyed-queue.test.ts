@@ -181,26 +181,26 @@ test('every add is followed by processing, no key is processed concurrently, and
   const step = fc.record({ key: fc.constantFrom('a', 'b', 'c'), after: fc.nat(20), fails: fc.boolean() });
   await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), async (steps) => {
-      const wished = new Set<string>();
+      const requested = new Set<string>();
       const underWay = new Set<string>();
       const failing = new Set<string>();
       const { queue, timers, end } = bench(async (key) => {
         assert.ok(!underWay.has(key));
         underWay.add(key);
-        wished.delete(key);
+        requested.delete(key);
         await turn();
         underWay.delete(key);
         if (failing.delete(key)) throw new Error('once');
       }, 2);
       for (const { key, after, fails } of steps) {
-        wished.add(key);
+        requested.add(key);
         if (fails) failing.add(key);
         if (after === 0) queue.add(key);
         else queue.addAfter(key, after);
         await timers.advance(1);
       }
       for (let rest = 0; rest < 200 && queue.size > 0; rest++) await timers.advance(10);
-      assert.deepEqual([queue.size, wished.size, timers.pending.length], [0, 0, 0]);
+      assert.deepEqual([queue.size, requested.size, timers.pending.length], [0, 0, 0]);
       await end();
     }),
     { numRuns: 50 },

@@ -50,7 +50,7 @@ async function requestsAt(router: ClusterRouter, name: string): Promise<number> 
 /** Makes the instance the owner of all slots. */
 async function own(router: ClusterRouter, { name }: FarInstance): Promise<void> {
   const table = shop.own(name);
-  await eventually('the table is in force', async () => {
+  await eventually('the table is active', async () => {
     const { services } = await router.state();
     return services['login']?.epoch === table.epoch;
   });

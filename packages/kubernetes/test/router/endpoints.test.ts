@@ -203,7 +203,7 @@ test('a new structure is loaded without a failed request', async () => {
   await goesOn(clients);
   const routes = [{ path: '/other', service: 'web' }, ...STRUCTURE.routes];
   shop.api.set(structureMap({ ...STRUCTURE, generation: 'g-2', routes }));
-  await eventually('it is in force', async () => (await router.state()).generation === 'g-2');
+  await eventually('it is active', async () => (await router.state()).generation === 'g-2');
   await goesOn(clients);
   await clients.end();
   assert.deepEqual(clients.failures, []);
@@ -313,7 +313,7 @@ async function shopWithSessions(): Promise<{ router: ClusterRouter; leaving: Tes
   assert.deepEqual(await served(router), ['200 login-a']);
   await shop.instance('login', 'login-b');
   shop.own('login-b');
-  await eventually('the table is in force', async () => {
+  await eventually('the table is active', async () => {
     const { services } = await router.state();
     return services['login']?.epoch === 2;
   });
@@ -400,7 +400,7 @@ test('a new table waits for its owners’ endpoints while the active one works',
   }
   assert.equal(await epoch(), 1);
   await shop.instance('login', 'login-b');
-  await eventually('it is in force', async () => (await epoch()) === 2);
+  await eventually('it is active', async () => (await epoch()) === 2);
   for (let n = 0; n < 20; n += 1) {
     const user = `late-${n}`;
     const ask = { host: router.host, path: '/login', headers: { 'x-user': user } };
@@ -408,7 +408,7 @@ test('a new table waits for its owners’ endpoints while the active one works',
   }
   shop.own('login-b', 'login-nowhere');
   await leaving.crash();
-  await eventually('an owner has gone: it is in force without one', async () => (await epoch()) === 3);
+  await eventually('an owner has gone: it is active without one', async () => (await epoch()) === 3);
 });
 
 test('a starting router is not ready until it knows the owners, unless they never appear', async () => {

@@ -45,7 +45,7 @@ test('a keep-alive client of a terminating router is served as before, and then 
   using late = new Client();
   using other = new Client();
   shop.own('login-a');
-  await eventually('the table is in force', async () => (await early.ask('alice')).body === 'login-a');
+  await eventually('the table is active', async () => (await early.ask('alice')).body === 'login-a');
   // A new peer makes this router reload, and its old worker keeps the first client's connection.
   const worker = await router.worker();
   shop.api.set(slice('routers', { name: 'router-3', host: loopback(3) }));
@@ -71,7 +71,7 @@ test('a keep-alive client of a terminating router is served as before, and then 
 test('a terminating router serves late clients, each on its own connection, until no more come', async () => {
   shop.own('login-a');
   const ask = { host: router.host, path: '/login', headers: { 'x-user': 'alice' } };
-  await eventually('the table is in force', async () => (await request(ask)).status === 200);
+  await eventually('the table is active', async () => (await request(ask)).status === 200);
   const clients = new KeepAliveLoad({ host: router.host, path: '/login', reconnects: true }, ['alice']);
   const ended = router.end().then(() => assert.ok(isOver, 'not before the last one has come'));
   let isOver = false;

@@ -311,7 +311,7 @@ test('a controller that sees a release late reverts nothing of it', async () => 
   await assert.rejects(heardLate({ variant: actsUnconfirmed }), /the secret .* was changed/);
 });
 
-/** The other controller has not heard that the second release is in force. */
+/** The other controller has not heard that the second release is active. */
 async function heardLateOfRelease(options: SimulationOptions): Promise<void> {
   const simulation = await installed(FIRST, options);
   simulation.release({ ...FIRST, number: 2 });

@@ -212,7 +212,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       migrations:
         observeInitialDataHold(desired.app, this.#context.state) ?? this.#migrations.observe(desired),
       router,
-      processors: availableParallelism(),
+      cpus: availableParallelism(),
       handOvers: handoffs,
     };
     return this.#observed;

@@ -14,7 +14,7 @@ const TIMING = {
   /** How long a connection may block while nothing waits for this replica, and when it is reported. */
   patience: 30_000,
   report: 2_000,
-  /** A call of `check` is in force for this long. The caller may be stuck behind the same lock, and unable to repeat it. */
+  /** A call of `check` holds for this long. The caller may be stuck behind the same lock, and unable to repeat it. */
   check: 3_000,
   /** How long status goes on naming a connection that was ended. */
   remember: 60_000,

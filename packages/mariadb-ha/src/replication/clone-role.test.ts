@@ -7,7 +7,7 @@ import type { ReplicationDependencies } from './dependencies.ts';
 
 const LEASE: DatabaseLease = { ...NO_LEASE, state: 'active', primary: 'db-1', history: 'one' };
 
-/** Lets the replica db-2 decide about its damaged data. Both positions are asked anew each time. */
+/** Lets the replica db-2 decide about its damaged data. Both positions are asked again each time. */
 async function decide(own: () => string, primary: () => string | undefined): Promise<string> {
   let isDisputed = false;
   const deps = {

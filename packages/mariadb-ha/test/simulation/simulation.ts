@@ -463,7 +463,7 @@ class Simulation {
     const { server, process, data } = agent;
     const lasts = random.pick(LASTS);
     if (random.next() < 0.3) this.#clients.proxy.fail(agent, random.pick(LASTS));
-    const until = (mend: () => void): void => void this.#time.after(lasts, mend, this.#time.world);
+    const until = (fix: () => void): void => void this.#time.after(lasts, fix, this.#time.world);
     const freeze = (...processes: (SimulatedProcess | undefined)[]): void => {
       for (const one of processes) {
         if (one === undefined || one.isFrozen) continue;

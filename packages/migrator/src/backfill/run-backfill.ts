@@ -130,8 +130,8 @@ async function beginning({ work, task, key }: Walk): Promise<Position> {
   const { statement, backfill } = task;
   const { table, key: column } = backfill;
   const known = await work.journal.chunks(task);
-  const anew = { hash: statement.hash, table, key: column, rows: 0, total: key.rows, ms: 0 };
-  const progress = known && isProgressOf(known, statement, backfill) ? known : anew;
+  const fresh = { hash: statement.hash, table, key: column, rows: 0, total: key.rows, ms: 0 };
+  const progress = known && isProgressOf(known, statement, backfill) ? known : fresh;
   await markLastRow(work.connection, key);
   return { progress, pace: firstPace(backfill.rows), marks: 0, isAtEnd: false };
 }

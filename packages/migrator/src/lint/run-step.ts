@@ -80,7 +80,7 @@ async function lockCost(
   { trial, before, changed, sizes }: Cost,
 ): Promise<FindingInput[]> {
   const stopsCluster = context.stopsCluster === true;
-  const altered = [...trial.anew, ...changedTables(changed)];
+  const altered = [...trial.rewritten, ...changedTables(changed)];
   const found = lockFinding(trial, { altered, stopsCluster, ...(sizes ? { sizes } : {}) });
   if (!found) return [];
   if (!stopsCluster && asksForLock(sql))

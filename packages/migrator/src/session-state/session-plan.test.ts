@@ -86,8 +86,8 @@ test('something that is only dropped gets a stand-in, so that nothing else of it
   const create = 'CREATE TEMPORARY TABLE log AS SELECT id FROM log';
   assert.deepEqual(before(2, `${create}; DROP TABLE log;`), ['CREATE TEMPORARY TABLE log (gone INT)']);
   assert.deepEqual(before(3, `${create}; DROP TABLE log; DELETE FROM log;`), []);
-  const anew = `${create}; DROP TEMPORARY TABLE IF EXISTS log; ${create}; DELETE FROM log;`;
-  assert.deepEqual(before(2, anew), ['CREATE TEMPORARY TABLE log (gone INT)']);
+  const recreated = `${create}; DROP TEMPORARY TABLE IF EXISTS log; ${create}; DELETE FROM log;`;
+  assert.deepEqual(before(2, recreated), ['CREATE TEMPORARY TABLE log (gone INT)']);
   const prepared = "PREPARE s FROM 'ALTER TABLE t DROP a'; EXECUTE s; DEALLOCATE PREPARE s;";
   assert.deepEqual(before(3, prepared), ["PREPARE s FROM 'DO 0'"]);
 });

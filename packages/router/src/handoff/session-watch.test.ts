@@ -110,8 +110,8 @@ test('CPU starvation is not held against an instance, up to a limit', async () =
       if (heard?.isSilent === true) return time.at - began;
     }
   };
-  assert.equal(await silentFrom(() => 0), 3_500, 'it stands still');
-  assert.equal(await silentFrom((at) => at / 2), 6_500, 'it gets half a processor');
+  assert.equal(await silentFrom(() => 0), 3_500, 'it hangs');
+  assert.equal(await silentFrom((at) => at / 2), 6_500, 'it gets half a CPU');
   assert.equal(
     await silentFrom((at) => Math.min(at * 2, 2_000)),
     4_500,

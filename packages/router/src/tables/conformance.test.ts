@@ -299,7 +299,7 @@ test('the suite catches a table that is rebuilt from scratch, one that ignores a
       ),
     );
   const { rendezvous, steady } = OWNER_TABLES;
-  const anew: MakeTable = (_, service, members) => steady(undefined, service, members);
+  const again: MakeTable = (_, service, members) => steady(undefined, service, members);
   const unweighted: MakeTable = (previous, service, members) =>
     rendezvous(previous, service, equallyWeighted(members.map(({ id }) => id)));
   const asGiven: MakeTable = (previous, service, members) => {
@@ -307,7 +307,7 @@ test('the suite catches a table that is rebuilt from scratch, one that ignores a
     const renamed = rendezvous(previous, service, equallyWeighted(ids.map((_, n) => `login-${n}`)));
     return { ...renamed, owners: renamed.owners.map((owner) => ids[Number(owner.slice(6))] ?? '') };
   };
-  await fails(anew, BOUNDS.steady, 'equal');
+  await fails(again, BOUNDS.steady, 'equal');
   await fails(unweighted, BOUNDS.rendezvous, 'different');
   await fails(asGiven, BOUNDS.rendezvous, 'equal');
 });

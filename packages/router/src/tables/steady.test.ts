@@ -119,7 +119,7 @@ test('with more instances than their weights leave slots for, the lightest get n
 });
 
 test('the checker catches a table that is rebuilt each time, and one that is left uneven', () => {
-  const anew: MakeTable = (previous, service, members) => {
+  const again: MakeTable = (previous, service, members) => {
     const owners = members.map(({ id }) => id).toSorted();
     const slots = Uint16Array.from({ length: SLOTS }, (_, slot) => slot % owners.length);
     return { service, epoch: (previous?.epoch ?? 0) + 1, owners, slots };
@@ -135,7 +135,7 @@ test('the checker catches a table that is rebuilt each time, and one that is lef
   const forgetful: MakeTable = (previous, service, members) =>
     previous === undefined ? steadyTable(previous, service, members) : previous;
   const history = [names(3), names(4), names(2)].map(equallyWeighted);
-  assert.deepEqual(new Set(violationsOfHistory(anew, history)), new Set(['more moves than needed']));
+  assert.deepEqual(new Set(violationsOfHistory(again, history)), new Set(['more moves than needed']));
   assert.ok(violationsOfHistory(lazy, history).includes('not the exact share'));
   assert.ok(violationsOfHistory(forgetful, history).includes('a slot belongs to somebody who left'));
 });

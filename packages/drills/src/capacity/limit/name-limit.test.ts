@@ -32,7 +32,7 @@ const database: DatabaseUse = {
   mostConnections: 500,
 };
 
-/** A part whose busiest thread runs for `ran` of the time, and waits for a processor for `waited`. */
+/** A part whose busiest thread runs for `ran` of the time, and waits for a CPU for `waited`. */
 function part(name: string, ran: number, waited = 0): PartUse {
   const service = name.includes('database') ? {} : { service: name.replace(/-\d$/, '') };
   return {
@@ -79,7 +79,7 @@ const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
       { parts: quiet, database: { active: 20, busiest: scan } },
     ],
     [
-      'one needs most of the processors',
+      'one needs most of the CPUs',
       {
         parts: [part('shop-1', 0.1), part('database', 1.8, 15)],
         busy: 2,
@@ -87,7 +87,7 @@ const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
       },
     ],
     [
-      'one needs most of the processors of a node',
+      'one needs most of the CPUs of a node',
       {
         parts: [part('shop-1', 0.1), part('shop-database-0', 1.8, 15)],
         busy: 2,

@@ -40,7 +40,7 @@ export class CanaryWatch {
       const canary = canaryOf(input.desired.canaries, service.name);
       const facts = canary && factsOf(service, canary, input);
       if (facts === undefined) return [];
-      // A step is watched anew when its users come back.
+      // A step is watched again when its users come back.
       const stage = `${stageOf(facts.canary)}/${facts.isInMaintenance}`;
       return [{ facts, stage, watch: this.#stages.get(stage) ?? new StageWatch(service.name) }];
     });

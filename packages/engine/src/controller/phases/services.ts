@@ -221,8 +221,8 @@ function lacksLedger({ desired, observed }: PhaseInput): boolean {
 }
 
 /** Half of the CPUs are left to the instances that are serving. */
-function startsAtOnce({ processors = Infinity }: PhaseInput['observed']): number {
-  return Math.max(1, Math.floor(processors / 2));
+function startsAtOnce({ cpus = Infinity }: PhaseInput['observed']): number {
+  return Math.max(1, Math.floor(cpus / 2));
 }
 
 /** How long a restart waits for the owner table that drops the dead instance, in ms. */

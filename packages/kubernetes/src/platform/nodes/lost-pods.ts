@@ -62,7 +62,7 @@ export function asUnreachable(nodes: readonly Node[], { silent, dead }: NodeVerd
     });
 }
 
-/** A volume may be tied to the node, and a longer toleration is the user's wish to wait. */
+/** A volume may be tied to the node, and a longer toleration means that the user wants to wait. */
 function isReplaceable({ metadata, spec }: Pod): boolean {
   const { tolerationSeconds = Infinity } =
     spec.tolerations?.find(({ key }) => key === 'node.kubernetes.io/unreachable') ?? {};

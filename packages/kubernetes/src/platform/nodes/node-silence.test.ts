@@ -119,7 +119,7 @@ test('a silent node stays so when its pods are replaced by others that do not an
   assert.deepEqual(after(silence, 20, ['b'], [pod('c1'), pod('b3')]), ['b']);
 });
 
-test('a verdict stands still while the observer hears no majority', () => {
+test('a verdict does not change while the observer hears no majority', () => {
   const silence = onNodeA();
   after(silence, 10, ['b']);
   after(silence, 10, ['b', 'c']);

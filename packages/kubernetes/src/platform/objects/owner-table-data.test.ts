@@ -22,7 +22,7 @@ test('a table is published together with its history', () => {
 test('corrupt data counts as missing', () => {
   const after = ownersData(
     { [TABLE_KEY]: 'x', [HISTORY_KEY]: '{' },
-    { table: second, at: 2, reason: 'anew' },
+    { table: second, at: 2, reason: 'again' },
   );
   assert.deepEqual(parseHistoryText(after[HISTORY_KEY])[0]?.moved, 65_537);
 });

@@ -202,22 +202,22 @@ test('corrupt state counts as empty and blocks nothing', async () => {
 });
 
 test('a scale override lasts until the file changes that service’s bounds', () => {
-  const wish = { web: { count: 4, min: 2, max: 5 } };
+  const override = { web: { count: 4, min: 2, max: 5 } };
   const scaled = (annotation: object): Record<string, number> =>
     scaleOf(app(1, { 'holdfast.dev/scale': JSON.stringify(annotation) }), [appFromData(spec(1))]);
-  assert.deepEqual(scaled(wish), { web: 4 });
-  assert.deepEqual(scaled({ web: { ...wish.web, max: 6 } }), {});
-  assert.deepEqual(scaled({ gone: wish.web }), {});
-  assert.deepEqual(scaled({ web: { ...wish.web, count: 'many' } }), {});
+  assert.deepEqual(scaled(override), { web: 4 });
+  assert.deepEqual(scaled({ web: { ...override.web, max: 6 } }), {});
+  assert.deepEqual(scaled({ gone: override.web }), {});
+  assert.deepEqual(scaled({ web: { ...override.web, count: 'many' } }), {});
 });
 
 test('a scale override lasts while new bounds are desired but the old ones are active', async () => {
   const desk = new Desk();
-  const wish = { 'holdfast.dev/scale': JSON.stringify({ web: { count: 4, min: 2, max: 5 } }) };
-  await desk.save(app(1, wish), 'active');
+  const override = { 'holdfast.dev/scale': JSON.stringify({ web: { count: 4, min: 2, max: 5 } }) };
+  await desk.save(app(1, override), 'active');
   const instances = { min: 1, max: 9 };
   const next: AppObject = {
-    ...app(2, wish),
+    ...app(2, override),
     spec: { name: 'shop', services: { web: { image: 'web:2', instances } } },
   };
   assert.deepEqual((await desk.load(next)).scale, { web: 4 });

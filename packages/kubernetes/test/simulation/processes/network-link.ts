@@ -8,7 +8,7 @@ import type { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-ti
  * - `slow`: messages take seconds, and overtake each other.
  * - `breaking`: connections are reset, before or after the API server has done what it was asked.
  * - `losing`: messages vanish without a word.
- * - `cut`: nothing arrives until the link is mended; then everything does.
+ * - `cut`: nothing arrives until the link is fixed; then everything does.
  */
 export const TROUBLES = ['slow', 'breaking', 'losing', 'cut'] as const;
 export type Trouble = (typeof TROUBLES)[number];

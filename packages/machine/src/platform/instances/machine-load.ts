@@ -45,7 +45,7 @@ export class MachineLoad {
         const looked = followers.map((service) => this.#sample(service, ready, router));
         return {
           instances: new Map((await Promise.all(looked)).flat()),
-          processors: availableParallelism(),
+          cpus: availableParallelism(),
         };
       } catch (error) {
         if (error instanceof RouterUnreachable) return undefined;

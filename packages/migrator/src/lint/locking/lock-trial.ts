@@ -34,7 +34,7 @@ interface Way {
 
 export interface AlterTrial extends Way {
   /** The names of the existing tables that were rewritten. */
-  readonly anew: readonly string[];
+  readonly rewritten: readonly string[];
   readonly tables: TableIdChange;
 }
 
@@ -64,23 +64,23 @@ const syntaxError = 1064;
 export async function tryStatement(connection: Connection, sql: string): Promise<AlterTrial> {
   const before = await readTableIds(connection);
   const keepsRows = altersTable(sql) || optimisesTable(sql);
-  const { anew, after, ...way } = await tryWays(connection, sql, before);
-  return { ...way, anew, tables: { before, after, keepsRows } };
+  const { rewritten, after, ...way } = await tryWays(connection, sql, before);
+  return { ...way, rewritten, tables: { before, after, keepsRows } };
 }
 
-type Tried = Way & { readonly anew: readonly string[]; readonly after: TableIds };
+type Tried = Way & { readonly rewritten: readonly string[]; readonly after: TableIds };
 
 async function tryWays(connection: Connection, sql: string, before: TableIds): Promise<Tried> {
-  const found = async (way: (isAnew: boolean) => Way): Promise<Tried> => {
+  const found = async (way: (isRewritten: boolean) => Way): Promise<Tried> => {
     const after = await readTableIds(connection);
-    const anew = rewrittenTables(before, after);
-    return { ...way(anew.length > 0), anew, after };
+    const rewritten = rewrittenTables(before, after);
+    return { ...way(rewritten.length > 0), rewritten, after };
   };
   if (!altersTable(sql)) {
     const blocksWrites = optimisesTable(sql) && (await rebuildBlocks(connection, sql));
     const failed = await failure(connection, sql);
-    return found((isAnew) => ({
-      ...(isAnew && optimisesTable(sql) ? { algorithm: 'rebuild' } : {}),
+    return found((isRewritten) => ({
+      ...(isRewritten && optimisesTable(sql) ? { algorithm: 'rebuild' } : {}),
       blocksWrites,
       ...failed,
     }));
@@ -91,7 +91,7 @@ async function tryWays(connection: Connection, sql: string, before: TableIds): P
     const { way, isOnline } = tried;
     const text = replaceOption(isOnline ? withoutLock(alter) : alter, 'ALGORITHM', way);
     const refused = await attempt(connection, { way, sql: text });
-    if (refused === undefined) return found((isAnew) => withOwnLock(alter, judge(isAnew, tried)));
+    if (refused === undefined) return found((isRewritten) => withOwnLock(alter, judge(isRewritten, tried)));
     if (![algorithmNotSupported, lockNotSupported, syntaxError].includes(refused)) break;
   }
   const failed = await failure(connection, sql);
@@ -147,10 +147,10 @@ async function failure(connection: Connection, sql: string): Promise<Pick<Way, '
 
 /** The server may ignore the setting. A changed table id then shows that the table was rebuilt. */
 function judge(
-  isAnew: boolean,
+  isRewritten: boolean,
   { algorithm, isOnline }: { algorithm: AlterAlgorithm; isOnline: boolean },
 ): Way {
-  if (isAnew && (algorithm === 'instant' || algorithm === 'nocopy'))
+  if (isRewritten && (algorithm === 'instant' || algorithm === 'nocopy'))
     return { algorithm: isOnline ? 'rebuild' : 'copy', blocksWrites: !isOnline };
   return { algorithm, blocksWrites: !isOnline && algorithm !== 'instant' };
 }

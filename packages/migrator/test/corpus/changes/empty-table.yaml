@@ -1,4 +1,4 @@
-title: A table is emptied to be filled anew
+title: A table is emptied to be filled again
 verdict: breaking
 area: data
 migration: |

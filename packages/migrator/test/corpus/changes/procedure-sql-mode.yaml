@@ -1,4 +1,4 @@
-title: A procedure is made anew under another sql_mode
+title: A procedure is made again under another sql_mode
 verdict: breaking
 area: routine
 migration: |
