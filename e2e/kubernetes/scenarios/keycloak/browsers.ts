@@ -1,4 +1,5 @@
 /** Users who log in to Keycloak through its pages, as a browser and its application do. Nothing is retried. */
+import { inspect } from 'node:util';
 import { LoadLoop } from '@holdfast/testing/load-loop';
 import { until } from '@holdfast/testing/until';
 
@@ -71,7 +72,7 @@ export class Browsers extends LoadLoop {
       if (error instanceof MaintenancePage) this.maintenancePages += 1;
       else
         this.problems.push(
-          `${new Date().toISOString()} ${name}: ${String(error)} ${String((error as Error).cause ?? '')}`,
+          `${new Date().toISOString()} ${name}: ${String(error)} ${inspect((error as Error).cause)}`,
         );
     }
   }
