@@ -10,6 +10,7 @@ import { startDashboard } from '../../../machine/dashboard/running-example.ts';
 import { openPage } from '@holdfast/testing/browser';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { sharedHoldfast } from '../../support/journey.ts';
+import { killIn } from '../../support/pod-processes.ts';
 import { BY_HEADER, NOTES, smallApp } from '../../support/small-app.ts';
 
 const WITHIN = 90_000;
@@ -48,6 +49,9 @@ export function history(): void {
     await appears('scaling');
     await app.says('DatabaseRedundant', 'True');
     const name = primaryOf((await client.status())?.database) ?? assert.fail('there is no primary');
+    // Even a forced deletion sends SIGTERM first, and the agent would switch over.
+    const pod = (await app.pods('database')).find(({ metadata }) => metadata.name === name) ?? assert.fail();
+    await killIn(pod, '', 'SIGSTOP');
     await holdfast.client.remove(
       RESOURCE_TYPES.Pod,
       { namespace: app.namespace, name },
