@@ -34,7 +34,7 @@ const steered = (action: string): unknown[] => ['steer', { web: { action, stage:
 /** A new kind of action does not compile until it is listed here. */
 const BUTTONS: { readonly [Kind in Kinds]: readonly [Action & { kind: Kind }, unknown[]] } = {
   scale: [{ kind: 'scale', service: 'web', count: 4 }, ['scale', { web: 4 }]],
-  restart: [{ kind: 'restart', service: 'web' }, ['restart', 'web', true]],
+  restart: [{ kind: 'restart', service: 'web' }, ['restart', 'web', true, false]],
   promote: [{ kind: 'promote', service: 'web' }, steered('promote')],
   'promote-all': [{ kind: 'promote-all', service: 'web' }, steered('promote-all')],
   abort: [{ kind: 'abort', service: 'web' }, steered('abort')],

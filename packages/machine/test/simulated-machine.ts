@@ -11,6 +11,7 @@ import {
 } from '@holdfast/engine/platform';
 import type { AppStatus } from '@holdfast/engine/status';
 import type { VersionSplit } from '@holdfast/router/config';
+import type { ServiceVersions } from '@holdfast/router/plan';
 import type { App } from '@holdfast/spec';
 import { Controller } from '../src/controller/controller.ts';
 
@@ -38,6 +39,7 @@ export class SimulatedMachine {
   #folder: { code: Code; at: number } = { code: 'old', at: 0 };
   #now = Date.now();
   #stored = JSON.stringify({ scale: {}, restarts: {} });
+  #versions: ServiceVersions = {};
   #router: { structure?: string; split?: VersionSplit | undefined; servers: RoutedServer[] } = {
     servers: [],
   };
@@ -141,6 +143,7 @@ export class SimulatedMachine {
           state: this.#router.structure === undefined ? 'absent' : 'ready',
           since: 0,
           structure: this.#router.structure ?? '',
+          versions: this.#versions,
           backends: Object.fromEntries(
             ['web', 'api'].map((name) => [
               name,
@@ -168,6 +171,7 @@ export class SimulatedMachine {
     else if (step.kind === 'rejoin-instance') this.#change(step.id, { state: 'ready' });
     else if (step.kind === 'stop-instance') this.crash(step.id);
     else if (step.kind === 'forget-instance') this.instances.delete(step.id);
+    else if (step.kind === 'set-versions') this.#versions = step.versions;
     else if (step.kind === 'unroute-instance') this.#router.servers = others(step.id);
     else if ('structure' in step)
       Object.assign(this.#router, {

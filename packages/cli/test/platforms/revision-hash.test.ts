@@ -137,6 +137,9 @@ function isListed(keys: readonly string[], path: readonly string[]): boolean {
 /** The one part of `stateful.key` that is not in the environment. */
 const ROUTER_ONLY = 'stateful.key.assign';
 
+/** It adds to `ports`, which an instance finds in its environment. */
+const ADDS_PORT = 'health.port';
+
 const KEYS = [...schemaKeys(valueAt(appJsonSchema(), 'properties', 'services', 'additionalProperties'), [])];
 
 for (const platform of ['kubernetes', 'machine'] as const) {
@@ -158,7 +161,7 @@ for (const platform of ['kubernetes', 'machine'] as const) {
       }
       const key = path.join('.');
       assert.ok(restarts.length > 0, `${key} accepts none of SAMPLES: add a valid value`);
-      if (isListed([...NO_RESTART_KEYS[platform], ROUTER_ONLY], path))
+      if (key !== ADDS_PORT && isListed([...NO_RESTART_KEYS[platform], ROUTER_ONLY], path))
         assert.ok(!restarts.includes(true), `${key} must not restart`);
       else if (isListed(ENVIRONMENT_KEYS[platform], path))
         assert.ok(restarts.includes(true), `${key} never reaches the environment`);
@@ -226,7 +229,7 @@ test('pods are rendered as recorded', () => {
   assert.deepEqual(Object.fromEntries(digests), {
     'StatefulSet shop-database': 'c722289eaad5699e',
     'Deployment shop-ledger': '8b81549ba7bb4b82',
-    'Deployment shop-login': 'b05545ed0339fc51',
+    'Deployment shop-login': 'c3e59c883574b01b',
     'Deployment shop-pages': '01cb3febfe30a6be',
     'Deployment shop-router': '236e2937c2a1d012',
     'Job shop-migrate-7b5895f74709': '1e3eea2d8cf5feee',

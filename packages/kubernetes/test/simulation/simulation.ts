@@ -1,5 +1,6 @@
 /** A simulated cluster with one application and two controllers that both believe they are the leader. */
 import assert from 'node:assert/strict';
+import { valueAt } from '@holdfast/base';
 import { digest, type Manifest } from '../../src/platform/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/objects/names.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type Deployment,
 } from '../../src/platform/observe/kinds.ts';
 import { ReconcileCache } from '../../src/platform/reconcile-cache.ts';
+import type { PublishedStructure } from '../../src/platform/routers/published-structure.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';
@@ -295,6 +297,13 @@ function essence(object: Manifest): unknown {
   if (kind === 'Secret' && metadata.name.endsWith('-generated')) return { labels };
   if (kind === 'Secret') return { labels, keys: Object.keys(data ?? {}).toSorted() };
   if (kind === 'ConfigMap' && metadata.name.endsWith('-owners')) return { labels };
+  // It still names the pods that the last release has replaced.
+  if (kind === 'ConfigMap' && metadata.name.endsWith('-routing')) {
+    const { earlierVersions: _, ...structure } = JSON.parse(
+      String(valueAt(data, 'structure')),
+    ) as PublishedStructure;
+    return { labels, structure };
+  }
   return { labels, data, rules, spec: kind === 'Deployment' ? withoutTraces(spec) : spec };
 }
 
