@@ -6,7 +6,19 @@ import { test } from 'node:test';
 import { passWith } from '@holdfast/testing/other-programs';
 import { debian13 } from '@holdfast/testing/second-mariadb';
 
-const FILES = ['keys', 'hash', 'hosts', 'large-headers', 'ended-sessions', 'driver', 'stateful', 'tls'];
+const FILES = [
+  'keys',
+  'hash',
+  'hosts',
+  'large-headers',
+  'ended-sessions',
+  'driver',
+  'stateful',
+  'tls',
+  'during-releases',
+  'unavailable-instance',
+  'cross-site',
+];
 
 test('the routing guarantees hold with HAProxy 3.0', async (t) => {
   const folder = join(await debian13(), 'router');
