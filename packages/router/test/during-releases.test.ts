@@ -206,5 +206,9 @@ test('an upload and a response that the removal of their instance cuts off are c
   );
   await router.router.removeServer('single', 'old-1', 0);
   const meter = new TrafficMeter(join(router.folder, 'runtime.sock'));
-  await eventually('both are counted', async () => (await meter.totals()).services['single']?.cut === 2);
+  // HAProxy 3.0 counts them as errors.
+  await eventually('both are counted', async () => {
+    const { cut = 0, errors } = (await meter.totals()).services['single'] ?? assert.fail();
+    return cut + errors === 2;
+  });
 });
