@@ -10,7 +10,7 @@ import { TrafficMeter } from '../src/router/runtime/traffic-meter.ts';
 import { RequestProgress } from '../src/router/runtime/request-progress.ts';
 import { equallyWeighted } from '../src/tables/member.ts';
 import { steadyTable } from '../src/tables/steady.ts';
-import { eventually, HOST, TestInstance, TestRouter, type Layout } from './haproxy.ts';
+import { eventually, HOST, isHaproxyAtLeast, TestInstance, TestRouter, type Layout } from './haproxy.ts';
 import { ask, type Answer } from './load.ts';
 
 const resources = new AsyncDisposableStack();
@@ -206,9 +206,9 @@ test('an upload and a response that the removal of their instance cuts off are c
   );
   await router.router.removeServer('single', 'old-1', 0);
   const meter = new TrafficMeter(join(router.folder, 'runtime.sock'));
-  // HAProxy 3.0 counts them as errors.
+  const expected = (await isHaproxyAtLeast('3.0')) ? { cut: 0, errors: 2 } : { cut: 2, errors: 0 };
   await eventually('both are counted', async () => {
     const { cut = 0, errors } = (await meter.totals()).services['single'] ?? assert.fail();
-    return cut + errors === 2;
+    return cut === expected.cut && errors === expected.errors;
   });
 });

@@ -4,6 +4,7 @@ import { UserError } from '@holdfast/base';
 import { haproxyArguments, haproxyConfig } from './haproxy-config.ts';
 import { freedList } from './router-maps.ts';
 import type { BackendSpec, RouterSpec } from './router-spec.ts';
+import { ASKED_SERVER_LINE } from './skew-protection.ts';
 
 const login: BackendSpec = {
   service: 'login',
@@ -59,7 +60,7 @@ test('with handoff there are no sticky sessions, and another instance takes requ
 test('a stateless service evaluates nothing about users, and only read-only requests are retried', () => {
   const config = haproxyConfig(spec);
   const web = section(config, 'backend web').join('\n');
-  assert.doesNotMatch(web, /stick|map_ip\(web|req\./);
+  assert.doesNotMatch(web.replace(ASKED_SERVER_LINE.trim(), ''), /stick|use-server %|req\./);
   assert.match(web, /^retry-on conn-failure empty-response$/m);
   const login = section(config, 'backend login').join('\n');
   assert.match(login, /^retry-on empty-response$/m);
@@ -78,9 +79,13 @@ test('a request waits for the stick-table sync before it follows the map', () =>
   const wait = login.findIndex((line) => line.startsWith('http-request lua.wait-for-pins if !may_follow '));
   const follow = login.findIndex((line) => line.startsWith('http-request set-var(txn.follows) '));
   assert.ok(wait !== -1 && wait < follow);
-  assert.match(login[follow] ?? '', / if is_new .* may_follow$/);
+  assert.match(login[follow] ?? '', / if is_new !\{ var\(txn\.version_number\) -m found \} may_follow$/);
+  assert.deepEqual(
+    login.filter((line) => line.startsWith('acl may_follow ')),
+    ['acl may_follow srv_is_up(holdfast_pins/known)', 'acl may_follow var(txn.fresh) -m found'],
+  );
   const uses = login.filter((line) => /^(use-server .*map_ip|http-request set-var\(txn\.ended\))/.test(line));
-  assert.ok(uses.length >= 3);
+  assert.equal(uses.length, 19, 'the flag, the owner in both maps, and 16 spare owners');
   for (const line of uses) assert.match(line, / if \{ var\(txn\.follows\) -m found \}/);
 });
 
@@ -256,7 +261,10 @@ test('more routes, hosts and redirects change only the map, and a single route n
   const mapName = /\w+\.routes/g;
   assert.notEqual(many, few);
   assert.equal(many.replaceAll(mapName, ''), few.replaceAll(mapName, ''));
-  assert.doesNotMatch(haproxyConfig({ ...spec, routes: [{ path: '/', service: 'web' }] }), /use_backend %/);
+  assert.doesNotMatch(
+    haproxyConfig({ ...spec, routes: [{ path: '/', service: 'web' }] }),
+    /use_backend (?!holdfast_assets )/,
+  );
   assert.doesNotMatch(haproxyConfig(spec), /txn\.(host|route|path|rate|log)|holdfast_redirect/);
 });
 
