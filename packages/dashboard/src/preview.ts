@@ -16,7 +16,7 @@ import {
   type AppStatus,
   type RolloutStatus,
 } from '@holdfast/engine/status';
-import type { App, Service } from '@holdfast/spec';
+import { ownsSessions, type App, type Service } from '@holdfast/spec';
 import type { Action, Preview } from './view.ts';
 
 export interface Proposal extends Omit<Preview, 'command'> {
@@ -166,9 +166,9 @@ export function proposeKill(id: string, { connections }: Top): Proposal {
   };
 }
 
-function sessionsOf({ stateful }: Service): string {
-  if (stateful === undefined || stateful.affinity === 'preferred')
-    return 'Requests in progress may finish first.';
+function sessionsOf(service: Service): string {
+  if (!ownsSessions(service)) return 'Requests in progress may finish first.';
+  const { stateful } = service;
   return stateful.handoff
     ? 'Sessions are handed off, so users stay logged in.'
     : `A draining instance keeps its users for up to ${duration(stateful.drain)}. Sessions that are still in use then are lost.`;

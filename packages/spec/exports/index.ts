@@ -1,6 +1,6 @@
 /** The model of an application, and what follows from it. It does not load the parser. */
 export { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../src/database-variables.ts';
-export { canSplitUsers, isRouted, listeningServices } from '../src/listening-services.ts';
+export { canSplitUsers, isRouted, listeningServices, ownsSessions } from '../src/listening-services.ts';
 export { APP_FILE_NAME, locateApp, type AppLocation } from '../src/locate.ts';
 export type {
   App,

@@ -1,7 +1,7 @@
 /** Chooses the services that a restore in place restarts, because their memory may still have what it has undone. Pure. */
 import type { VolumesRequest } from '@holdfast/backup';
 import { listed } from '@holdfast/base/text';
-import { servicesWithAccount, type App, type Service } from '@holdfast/spec';
+import { ownsSessions, servicesWithAccount, type App, type Service } from '@holdfast/spec';
 
 export interface Restarts {
   /** Their new instances start beside the old ones. */
@@ -37,8 +37,8 @@ export function restartsAfter(
 }
 
 /** Whether an old instance keeps its users until their sessions end. */
-function holdsUsers({ stateful }: Service): boolean {
-  return stateful !== undefined && !stateful.handoff && stateful.affinity !== 'preferred';
+function holdsUsers(service: Service): boolean {
+  return ownsSessions(service) && !service.stateful.handoff;
 }
 
 /** Returns what the user should know before agreeing, one sentence each. */

@@ -1,7 +1,7 @@
 /** Decides whether a draining instance on a machine still has users. Pure. */
 import { ASSETS_LINGER_MS } from '@holdfast/router/options';
 import type { OwnerTable } from '@holdfast/router/tables';
-import type { Service } from '@holdfast/spec';
+import { ownsSessions, type Service } from '@holdfast/spec';
 import { servingOf, sideBySide, sideOf } from '../../release/serving.ts';
 import type { Traffic } from '../../scaling/rollout.ts';
 import type { PhaseInput } from '../phase.ts';
@@ -43,7 +43,7 @@ function routedTraffic(id: string, service: Service, input: PhaseInput): Traffic
   // A router that is running but not responding may still send users there.
   if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
   const requests = runningRequests({ id, service: service.name }, observed);
-  if (service.stateful === undefined || service.stateful.affinity === 'preferred') {
+  if (!ownsSessions(service)) {
     const awaited = observed.router.inProgress?.[id] ?? requests;
     return { drained: server.draining && awaited === 0, users: requests };
   }

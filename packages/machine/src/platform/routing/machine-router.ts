@@ -26,7 +26,7 @@ import {
   type ObservedRouter,
 } from '@holdfast/router/runtime';
 import type { OwnerTable } from '@holdfast/router/tables';
-import { listeningServices, type App } from '@holdfast/spec';
+import { listeningServices, ownsSessions, type App } from '@holdfast/spec';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
@@ -351,7 +351,7 @@ export class MachineRouter {
     now: number,
   ): Promise<RouterObservation['inProgress']> {
     const late = listeningServices({ services })
-      .filter(({ stateful }) => stateful === undefined || stateful.affinity === 'preferred')
+      .filter((service) => !ownsSessions(service))
       .flatMap(({ name, stop }) =>
         instances.filter(
           ({ service, state, since }) => service === name && state === 'leaving' && now - since >= stop,
