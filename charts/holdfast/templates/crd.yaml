@@ -516,6 +516,15 @@ spec:
                       databaseAccount:
                         type: boolean
                         description: With false, the service gets no database account and no DATABASE_ variables.
+                      databases:
+                        type: array
+                        maxItems: 31
+                        description: The databases that the service reaches, by default the main one. The first is in DATABASE_URL, and each other in NAME_DATABASE_URL.
+                        items:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$
+                          maxLength: 64
+                          description: The name of one database.
                       databaseProxy:
                         type: boolean
                         description: With false, the service gets no SQL proxy, and a change of the primary closes its connections.
@@ -1130,6 +1139,93 @@ spec:
                       pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$
                       maxLength: 64
                       description: The database name, by default the application name with _ instead of -.
+                    additional:
+                      type: object
+                      maxProperties: 30
+                      description: Further databases on the same servers, by name. A service reaches those in its `databases`.
+                      additionalProperties:
+                        type: object
+                        description: One additional database.
+                        properties:
+                          migrations:
+                            type: object
+                            description: Its schema migrations, like those of the main database.
+                            properties:
+                              path:
+                                type: string
+                                pattern: .
+                                maxLength: 4096
+                                description: The folder of SQL files, such as V1__name.sql.
+                              run:
+                                type: string
+                                pattern: \S
+                                maxLength: 100000
+                                description: A migration command to run instead of SQL files, such as python manage.py migrate.
+                              service:
+                                type: string
+                                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                                maxLength: 40
+                                description: The service whose environment and image the command uses, by default the first with the database.
+                              timeout:
+                                type: string
+                                pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                                description: How long the command may run before it is stopped and fails, by default without limit.
+                              image:
+                                type: string
+                                pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$
+                                maxLength: 500
+                                description: An image with the SQL files in /migrations, for Kubernetes.
+                              configMap:
+                                type: string
+                                pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                                maxLength: 253
+                                description: A ConfigMap with the SQL files as its keys, for Kubernetes.
+                            x-kubernetes-validations:
+                              - rule: "!((has(self.image) && has(self.configMap)))"
+                                message: must not have image together with configMap
+                          initialData:
+                            type: array
+                            maxItems: 200
+                            description: SQL files that `up` and `deploy` import into a new database, in this order.
+                            items:
+                              type: string
+                              pattern: .
+                              maxLength: 4096
+                              description: One file, which may be compressed.
+                          url:
+                            type: object
+                            description: "The source of the URL of an external server, such as { from: DATABASE_URL }."
+                            properties:
+                              value:
+                                type: string
+                                maxLength: 100000
+                                description: A literal value, for anything that is not secret.
+                              from:
+                                type: string
+                                pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                                maxLength: 250
+                                description: The name of a variable in the calling shell.
+                              file:
+                                type: string
+                                pattern: .
+                                maxLength: 4096
+                                description: A file with the value, relative to the folder of holdfast.yaml.
+                              secret:
+                                type: string
+                                pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                                maxLength: 253
+                                description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
+                              key:
+                                type: string
+                                pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
+                                maxLength: 253
+                                description: The key inside the Secret or ConfigMap, or the variable of the other service.
+                            x-kubernetes-validations:
+                              - rule: "[(has(self.value) && !(has(self.key))), (has(self.from) && !(has(self.key))), (has(self.file) && !(has(self.key))), (has(self.secret) && has(self.key))].exists_one(fits, fits)"
+                                message: must have exactly one of value, from, file, secret together with key
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^[A-Za-z][A-Za-z0-9_-]*$') && size(key) <= 40)
+                          message: each name in this map must match ^[A-Za-z][A-Za-z0-9_-]*$ and have at most 40 characters
                     memory:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
@@ -1161,6 +1257,15 @@ spec:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
                             description: "How long one of its statements may run before the server aborts it. Default: 5m."
+                          databases:
+                            type: array
+                            maxItems: 31
+                            description: The databases that it reaches, by default the main one.
+                            items:
+                              type: string
+                              pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$
+                              maxLength: 64
+                              description: The name of one database.
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(key) <= 40)
                           message: each name in this map must match ^[a-z]([-a-z0-9]*[a-z0-9])?$ and have at most 40 characters
@@ -1196,6 +1301,15 @@ spec:
                             pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
                             maxLength: 253
                             description: The key inside that Secret.
+                          databases:
+                            type: array
+                            maxItems: 31
+                            description: Only the services with one of these databases get the login. By default, all do.
+                            items:
+                              type: string
+                              pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$
+                              maxLength: 64
+                              description: The name of one database.
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches(r'^[!-~]+$') && size(key) <= 80)
                           message: each name in this map must match ^[!-~]+$ and have at most 80 characters
@@ -1448,7 +1562,7 @@ spec:
                       type: string
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 40
-                      description: The service whose environment and image the command uses, by default the first.
+                      description: The service whose environment and image the command uses, by default the first with the database.
                     timeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$

@@ -42,11 +42,17 @@ const MOST_OMITTED = 20;
 
 /** Returns one line for each table that a restore cannot bring back. */
 export function describeOmitted(
-  tables: readonly { readonly table: string; readonly cause: string }[],
+  tables: readonly {
+    readonly table: string;
+    readonly database?: string | undefined;
+    readonly cause: string;
+  }[],
   hasFix = true,
 ): string[] {
-  const lines = tables.slice(0, MOST_OMITTED).map(({ table, cause }) => {
-    const fix = hasFix ? `. Fix: ALTER TABLE ${quotedName(table)} ENGINE=InnoDB` : '';
+  const lines = tables.slice(0, MOST_OMITTED).map(({ table: name, database, cause }) => {
+    const parts = database === undefined ? [name] : [database, name];
+    const table = parts.join('.');
+    const fix = hasFix ? `. Fix: ALTER TABLE ${parts.map(quotedName).join('.')} ENGINE=InnoDB` : '';
     return printable(`the table ${table} ${WHY_OMITTED[cause] ?? 'cannot be restored'}${fix}`);
   });
   const more = tables.length - lines.length;

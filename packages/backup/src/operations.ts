@@ -20,6 +20,7 @@ import type { BackupStatus, CheckedStatus } from './report.ts';
 import { explainingDamage } from './restore/explain-damage.ts';
 import { planRestore, type PlanRequest, type RestorePlan } from './restore/plan-restore.ts';
 import { openScratch, restoreAside } from './restore/restore-aside.ts';
+import type { DatabaseRequest, RestoredDatabase } from './restore/restore-database.ts';
 import { restoreTable, type RestoredTable, type TableRequest } from './restore/restore-table.ts';
 import { runRestore } from './restore/run-restore.ts';
 import type { Work } from './restore/work.ts';
@@ -134,6 +135,14 @@ export const OPERATIONS = {
     const history = await History.read(archive, () => undefined);
     const restored = await explainingDamage(restoreTable(history, request, work), archive, work);
     return restored.inexact === undefined ? restored.rows : restored;
+  },
+
+  async database(request: FromArchive & DatabaseRequest, work: Work): Promise<RestoredDatabase> {
+    const { restoreDatabase } = await import('./restore/restore-database.ts');
+    const archive = await openArchive(work.installation, request.source, { work });
+    await using _ = await holdArchive(archive);
+    const history = await History.read(archive, () => undefined);
+    return await explainingDamage(restoreDatabase(history, request, work), archive, work);
   },
 
   compareDrill,

@@ -1,18 +1,21 @@
-/** `holdfast database shell` and `dump`. */
+/** `holdfast database shell`, `dump` and `drop`. */
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { EXIT_FAILED, UserError } from '@holdfast/base';
 import { megabytes } from '@holdfast/base/text';
 import { connect } from '@holdfast/client';
 import type { SqlAccess } from '@holdfast/client/database';
+import { dropDatabase, requireDroppable } from './operations/database/drop.ts';
 import { dumpDatabase, dumpToFile } from './operations/database/dump.ts';
 import { runShell, runStatement } from './operations/database/shell.ts';
 import { keepPrivate } from '@holdfast/machine';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { requireConsent } from './consent.ts';
+import type { DatabaseOption } from './commands/define.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 
-export interface ShellOptions extends CommonOptions {
+export interface ShellOptions extends CommonOptions, DatabaseOption {
   readonly execute?: string;
   readonly read?: boolean;
 }
@@ -40,13 +43,13 @@ async function printStatement(options: ShellOptions, context: CommandContext): P
 
 async function accessOf(options: ShellOptions, context: CommandContext): Promise<SqlAccess> {
   const database = await (await connect(targetOf(options, context))).database();
-  return database.access({ read: options.read === true });
+  return database.access({ read: options.read === true, database: options.database });
 }
 
 /** @param file `-` is stdout */
 export async function databaseDump(
   file: string,
-  options: CommonOptions,
+  options: CommonOptions & DatabaseOption,
   context: CommandContext,
 ): Promise<number> {
   const { stdout, stderr, interrupted, cwd } = context;
@@ -65,5 +68,24 @@ export async function databaseDump(
   progress.end();
   if (options.json === true) printJson(context, { file: path, bytes: progress.bytes });
   else print(context, `Dumped ${megabytes(progress.bytes)} of SQL to ${file}.`);
+  return 0;
+}
+
+export interface DropOptions extends CommonOptions {
+  readonly yes?: boolean;
+}
+
+export async function databaseDrop(
+  name: string,
+  options: DropOptions,
+  context: CommandContext,
+): Promise<number> {
+  await using access = await accessOf(options, context);
+  requireDroppable(access.app, name);
+  if (options.yes !== true)
+    await requireConsent(context, `Delete all data of ${name}?`, 'nothing was deleted');
+  await dropDatabase(access, name);
+  if (options.json === true) printJson(context, { dropped: name });
+  else print(context, `The database ${name} is deleted.`);
   return 0;
 }

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { EXIT_FAILED, messageOf, UserError } from '@holdfast/base';
-import { counted, duration, printable } from '@holdfast/base/text';
+import { counted, duration, listed, printable } from '@holdfast/base/text';
 import { connect, targetFlags, type AppClient, type Target } from '@holdfast/client';
 import { databaseClients, restartAndWait } from './operations/database/restart-after-import.ts';
 import { importDatabase, type ImportRequest, type ImportResult } from './operations/database/import.ts';
@@ -11,6 +11,9 @@ import { importInitialData } from './operations/database/initial-data.ts';
 import { switchMaintenance } from './operations/maintenance.ts';
 import { connectionUrl, parseConnectionUrl, redacted } from '@holdfast/mariadb';
 import { SourceDatabase } from '@holdfast/migrator/import';
+import { total } from '@holdfast/base/metrics';
+import { adviceFor } from '@holdfast/engine/status';
+import { databasesOf, requireDatabase, type AppDatabase } from '@holdfast/spec';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
@@ -25,6 +28,7 @@ export interface ImportOptions extends CommonOptions {
   readonly maintenance?: boolean;
   readonly dryRun?: boolean;
   readonly database?: string;
+  readonly into?: string;
   readonly allowNoPrimaryKey?: boolean;
 }
 
@@ -60,6 +64,8 @@ export async function databaseImport(
 ): Promise<number> {
   using input = await openInput(file, options, context);
   const client = await connect(targetOf(options, context));
+  const own = await targetDatabase(client, options);
+  const into = own?.name;
   const closes = await wantsMaintenance(client, options, context);
   const began = performance.now();
   const { name, bytes, size, server } = input;
@@ -79,25 +85,52 @@ export async function databaseImport(
     });
   const { replace, dryRun, database, allowNoPrimaryKey, keepSettings } = options;
   const check: ImportRequest['check'] = server && ((own) => server.checkSettings(own, keepSettings === true));
-  const request = { source, name, check, compare, replace, dryRun, database, allowNoPrimaryKey };
+  const request = { source, name, check, compare, replace, dryRun, database, into, allowNoPrimaryKey };
   const onBytes = (count: number): void => {
     progress.bytes += count;
   };
   const run = async (): Promise<ImportResult> =>
     bytes === undefined
-      ? ((await importInitialData(client, { replace, dryRun, allowNoPrimaryKey, onBytes }, target)) ??
-        NOTHING_IMPORTED)
+      ? merged(await importInitialData(client, { replace, dryRun, into, allowNoPrimaryKey, onBytes }, target))
       : importDatabase(client, request, target);
   const imported = await (closes ? inMaintenance(run, client, target) : run());
   const ms = performance.now() - began;
   progress.end();
   const after = isReplacing(options)
-    ? await resume(imported, closes, client, targetOf(options, context))
+    ? await resume({ ...imported, into }, closes, client, targetOf(options, context))
     : { notes: [], code: 0 };
   const result = { ...imported, notes: [...(server?.notes ?? []), ...imported.notes, ...after.notes] };
   if (options.json === true) printJson(context, result);
-  else print(context, summary(result, ms, options));
+  else
+    print(
+      context,
+      own === undefined ? summary(result, ms, options) : adviceFor(own, summary(result, ms, options)),
+    );
   return after.code;
+}
+
+/** Returns the database that the flags name, if they name one. */
+async function targetDatabase(
+  client: AppClient,
+  { into, database }: ImportOptions,
+): Promise<AppDatabase | undefined> {
+  if ((into ?? database) === undefined) return undefined;
+  const app = await client.definition();
+  return into === undefined
+    ? databasesOf(app).find(({ name }) => name === database)
+    : requireDatabase(app, into);
+}
+
+function merged(results: readonly ImportResult[]): ImportResult {
+  const [first] = results;
+  if (first === undefined) return NOTHING_IMPORTED;
+  return {
+    ...first,
+    database: listed(results.map(({ database }) => database)),
+    tables: total(results.map(({ tables }) => tables)),
+    rows: total(results.map(({ rows }) => rows)),
+    notes: [...new Set(results.flatMap(({ notes }) => notes))],
+  };
 }
 
 /** Maintenance that is on already is the user's own to end. */
@@ -163,12 +196,12 @@ function staysOn(target: Target): string {
  * @returns the exit code, which is 1 if users are kept out against the plan
  */
 async function resume(
-  { next }: ImportResult,
+  { next, into }: ImportResult & Pick<ImportRequest, 'into'>,
   hasClosed: boolean,
   client: AppClient,
   target: Target,
 ): Promise<{ notes: string[]; code: number }> {
-  const services = await databaseClients(client);
+  const services = await databaseClients(client, into);
   const closed = hasClosed ? [staysOn(target)] : [];
   // A new instance would wait for the migrations.
   if (next !== null) {

@@ -13,18 +13,16 @@ export async function loadInitialData(given: Target, context: CommandContext): P
   const onBytes = (count: number): void => {
     progress.bytes += count;
   };
-  const result = await importInitialData(await connect(target), { onBytes }, target).catch(
+  const results = await importInitialData(await connect(target), { onBytes }, target).catch(
     (cause: unknown) => {
       const text = `${messageOf(cause)}\nNo service starts without the initial data. To try again, repeat this command, or run: holdfast database import --initial-data${targetFlags(target)}`;
       throw cause instanceof UserError ? new UserError(text) : new OperationError(text);
     },
   );
   progress.end();
-  if (result === undefined) return;
-  const { tables, rows, notes } = result;
-  given.notify(
-    [`Imported the initial data: ${counted(tables, 'table')} with ${counted(rows, 'row')}.`, ...notes].join(
-      '\n',
-    ),
-  );
+  for (const { database, tables, rows, notes } of results) {
+    const where = results.length > 1 ? ` of ${database}` : '';
+    const summary = `Imported the initial data${where}: ${counted(tables, 'table')} with ${counted(rows, 'row')}.`;
+    given.notify([summary, ...notes].join('\n'));
+  }
 }

@@ -31,3 +31,4 @@ export {
 } from '../src/site/promotion.ts';
 export { beginFollowing, compareSite, planFollow, siteReport, type SiteReport } from '../src/site/replica.ts';
 export { describeRestarts, type Restarts } from '../src/backup/restarts.ts';
+export { inDatabase, migratorLogin, planDatabaseRestore } from '../src/backup/restore-database.ts';

@@ -14,7 +14,7 @@ export {
 export { awaitsInitialData } from '../src/database/awaits-initial-data.ts';
 export { directAccess } from '../src/database/direct-access.ts';
 export { databaseHealth, failoverOf, readLease, type DatabaseHealth } from '../src/database/health.ts';
-export { userOfLogin } from '../src/database/login.ts';
+export { loginOf } from '../src/database/login.ts';
 export { replicationState, withAlignedPositions, withMembers } from '../src/database/members.ts';
 export { untilApplied, type PasswordRotation } from '../src/database/password-rotation.ts';
 export type { ProgramStreams, SqlAccess } from '../src/database/sql-access.ts';

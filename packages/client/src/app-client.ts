@@ -154,12 +154,12 @@ export interface DatabaseClient {
   /** Returns the lease of a database with several servers. It works without the controller. */
   leaseStore(): Promise<LeaseStore>;
   url(request: UrlRequest): Promise<string>;
-  /** Reaches the database with the migrator's account, or with the URL of an external one. */
-  access(request?: Pick<UrlRequest, 'read'>): Promise<SqlAccess>;
+  /** Reaches a database with its migrator's account, or with the URL of an external one. */
+  access(request?: Pick<UrlRequest, 'read' | 'database'>): Promise<SqlAccess>;
   /** Returns what connects a local client with the primary, or with a replica, wherever that is at the time. */
   relay(request: Pick<UrlRequest, 'read'>): Promise<Relay>;
-  /** Returns the files that the controller would apply, unless the application has none or runs a command. */
-  migrationFiles(): Promise<MigrationSet | undefined>;
+  /** Returns the files that the controller would apply, unless the database has none or runs a command. */
+  migrationFiles(database?: string): Promise<MigrationSet | undefined>;
   /** Makes the controller compare the migrations with the database again, and apply those that are pending. */
   rerunMigrations(): Promise<void>;
   /**
@@ -177,6 +177,8 @@ export interface UrlRequest {
   readonly read?: boolean;
   /** Includes the user and password of this service, or of `migrator`. */
   readonly login?: string;
+  /** By default the login's first database, or else the main one. */
+  readonly database?: string | undefined;
 }
 
 export interface LedgerAccess {

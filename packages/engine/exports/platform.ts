@@ -43,7 +43,7 @@ export {
   type ResolvedApp,
   type VersionProbes,
 } from '../src/platform/platform.ts';
-export { publishedSettings } from '../src/platform/published-settings.ts';
+export { addsInitialData, hasOtherVersion, publishedSettings } from '../src/platform/published-settings.ts';
 export { kubernetesRevisionHash, machineRevisionHash } from '../src/platform/revision-hash.ts';
 export {
   componentOfStep,
@@ -96,3 +96,13 @@ export {
   type PrimaryGap,
 } from '../src/platform/primary-gap.ts';
 export { primaryGapOf } from '../src/controller/health-conditions.ts';
+export {
+  combinedContract,
+  combinedContracts,
+  combinedMigrations,
+  combinedSet,
+  contractOf,
+  isContractDue,
+  type DatabaseSet,
+  type NamedDatabase,
+} from '../src/platform/combined-migrations.ts';

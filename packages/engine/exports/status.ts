@@ -80,3 +80,4 @@ export { requireService, requireWithinBounds } from '../src/scaling/override-che
 export type { RolloutRequest, RolloutRequests } from '../src/scaling/rollout-request.ts';
 export { longestRelease } from '../src/release/longest-release.ts';
 export type { ReleaseReport, ServiceReport } from '../src/platform/release-report.ts';
+export { adviceFor } from '../src/platform/combined-migrations.ts';

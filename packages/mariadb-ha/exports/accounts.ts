@@ -11,6 +11,7 @@ export {
   type AccountFiles,
 } from '../src/accounts/account-files.ts';
 export {
+  applicationAccounts,
   GROUP_CERTIFICATE,
   heartbeatUser,
   PASSWORD_BYTES,

@@ -21,9 +21,15 @@ export {
   type Transaction,
 } from '../src/backup/binlog-events.ts';
 export type { LogBatch, LogOffset, LogPosition, LogRead } from '../src/backup/binlog-scan.ts';
-export { hasSnapshot, portableDefinition, type DigestLine } from '../src/backup/live-digest.ts';
+export {
+  allObjects,
+  allTables,
+  hasSnapshot,
+  portableDefinition,
+  type DigestLine,
+} from '../src/backup/live-digest.ts';
 export { LocalServer, move, SINGLE_SERVER } from '../src/backup/local-server.ts';
-export type { OmittedTable } from '../src/backup/omitted-tables.ts';
+export { isOmitted, type OmittedTable } from '../src/backup/omitted-tables.ts';
 export { prepareBase, replayOptions } from '../src/backup/prepare-base.ts';
 export { remoteServer } from '../src/backup/remote-server.ts';
 export { haveSettingsChanged, shapingSettings } from '../src/backup/replay-settings.ts';

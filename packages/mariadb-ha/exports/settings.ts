@@ -1,5 +1,5 @@
 /** What a platform publishes to running servers: settings, and the hold on scheduled events. */
-export { settingsWithPolicy } from '../src/accounts/account-limits.ts';
+export { accessIn, settingsWithPolicy } from '../src/accounts/account-limits.ts';
 export {
   EVENT_HOLD_FILE,
   eventHoldFile,
@@ -9,6 +9,7 @@ export {
 } from '../src/events/event-hold.ts';
 export { restartSettings } from '../src/settings/restart-settings.ts';
 export {
+  parseSettings,
   readSettings,
   SETTINGS_FILE,
   settingsDigest,

@@ -51,7 +51,7 @@ test('a service reads, writes, locks and truncates tables, and may not alter the
       'CREATE TABLE holdfast_migration_lease (id INT PRIMARY KEY)',
       'CREATE VIEW history AS SELECT * FROM holdfast_migration',
       'CREATE VIEW seen AS SELECT * FROM t',
-      ...tablePrivilegesSql(accounts.database, localHosts),
+      ...tablePrivilegesSql(accounts, localHosts),
       SYNC_TABLE_PRIVILEGES,
     ])
       await admin.query(sql);

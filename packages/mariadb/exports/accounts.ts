@@ -8,6 +8,8 @@ export {
   grantPattern,
   importSchemas,
   isDeclaredUser,
+  isMigratorUser,
+  migratorOf,
   migratorUser,
   serviceOf,
   serviceUser,
@@ -19,3 +21,4 @@ export {
   SYNC_TABLE_PRIVILEGES,
   syncTablePrivileges,
 } from '../src/sync-table-privileges.ts';
+export { DROP_PROCEDURE, dropDatabaseSql } from '../src/drop-database.ts';

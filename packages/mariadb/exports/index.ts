@@ -9,6 +9,7 @@ export {
   separateUrls,
   type ConnectionTarget,
 } from '../src/connection-url.ts';
+export { databaseFolder, isAnyDatabaseLocked, listDatabases, storedDatabases } from '../src/databases.ts';
 export { lockName } from '../src/lock-name.ts';
 export { retryWhilePaused } from '../src/paused-donor.ts';
 export { preparedTransactions } from '../src/prepared-transactions.ts';

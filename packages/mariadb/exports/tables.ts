@@ -28,7 +28,7 @@ export {
   RELEASE_HOLD,
 } from '../src/migration-hold.ts';
 export { copyTable, leaseTable, othersTable, ownTables } from '../src/own-tables.ts';
-export { tablesIn, tablesQuery } from '../src/tables/read-tables.ts';
+export { allTablesQuery, tablesIn, tablesQuery } from '../src/tables/read-tables.ts';
 export {
   changeRefusal,
   definedTable,

@@ -14,8 +14,18 @@ export interface Account {
 /** The name of the administrator's account. */
 export const adminUser = 'holdfast';
 
-/** The name of the migrator's account. */
+/** The name of the main database's migrator. */
 export const migratorUser = 'holdfast-migrator';
+
+/** Each database has its own migrator, because a service that changes its schema logs in with that account. */
+export function migratorOf(database: string, main: string): string {
+  return database === main ? migratorUser : `${migratorUser}-${database}`;
+}
+
+/** Returns whether an account is the migrator of any database. */
+export function isMigratorUser(user: string): boolean {
+  return user === migratorUser || user.startsWith(`${migratorUser}-`);
+}
 
 /** Holdfast owns the accounts with this prefix, and drops those whose service no longer exists. */
 const servicePrefix = 'holdfast-service-';

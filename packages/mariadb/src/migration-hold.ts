@@ -2,19 +2,26 @@
  * Holds the migrations after a restore, so that the next run does not repeat the statement that the restore has undone. The hold
  * is a table in the restored data, so it begins exactly when that data is used.
  */
-import { hexText } from './sql/quote.ts';
+import { hexText, quotedName } from './sql/quote.ts';
 
 /** The migrations' journal. A restore that undoes a write to it has undone a migration. */
 export const journalTable = 'holdfast_migration';
 
 export const holdTable = 'holdfast_migration_hold';
 
-/** @param time the time that the database was restored to */
-export function holdMigrationsSql(time: string): string[] {
-  return [
-    `CREATE OR REPLACE TABLE ${holdTable} (restored_to VARCHAR(40) PRIMARY KEY) ENGINE = InnoDB`,
-    `INSERT INTO ${holdTable} VALUES (${hexText(time)})`,
+/**
+ * @param time the time that the data was restored to
+ * @param databases those with migrations, which may not have existed at that time. The default is the session's own.
+ */
+export function holdMigrationsSql(time: string, databases?: readonly string[]): string[] {
+  const hold = (table: string): string[] => [
+    `CREATE OR REPLACE TABLE ${table} (restored_to VARCHAR(40) PRIMARY KEY) ENGINE = InnoDB`,
+    `INSERT INTO ${table} VALUES (${hexText(time)})`,
   ];
+  if (databases === undefined) return hold(holdTable);
+  return databases
+    .map(quotedName)
+    .flatMap((name) => [`CREATE DATABASE IF NOT EXISTS ${name}`, ...hold(`${name}.${holdTable}`)]);
 }
 
 /** The hold is not in the binary log, so a replay of this statement may find no table. */

@@ -1,6 +1,6 @@
 /** Updates the services' table privileges right after a schema change. */
 import { createConnection } from 'mysql2/promise';
-import { migratorUser } from './accounts.ts';
+import { isMigratorUser } from './accounts.ts';
 import { connectionOptions, parseConnectionUrl } from './connection-url.ts';
 import { timedQuery } from './timed-query.ts';
 
@@ -18,7 +18,7 @@ const TIMEOUT = 5_000;
  * @param url the migrator's URL
  */
 export async function syncTablePrivileges(url: string): Promise<void> {
-  if (parseConnectionUrl(url).user !== migratorUser) return;
+  if (!isMigratorUser(parseConnectionUrl(url).user)) return;
   try {
     const connection = await createConnection({ ...connectionOptions(url), connectTimeout: TIMEOUT });
     connection.on('error', () => undefined);

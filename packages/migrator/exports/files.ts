@@ -19,4 +19,4 @@ export {
   missingContractText,
   type ReleasePhase,
 } from '../src/release-phase.ts';
-export { isSupersededIn, SET_VARIABLES } from '../src/set-variables.ts';
+export { isSupersededIn, FURTHER_URL_PREFIX, SET_VARIABLES } from '../src/set-variables.ts';

@@ -13,3 +13,6 @@ export function isSupersededIn(env: Readonly<Record<string, string | undefined>>
   const active = env[SET_VARIABLES.active];
   return active !== undefined && active !== own;
 }
+
+/** `migrate check-tables` also checks the databases in the variables with this prefix, so that one Job covers all of them. */
+export const FURTHER_URL_PREFIX = 'HOLDFAST_FURTHER_URL_';

@@ -1,5 +1,18 @@
 /** The model of an application, and what follows from it. It does not load the parser. */
 export { DATABASE_PARTS, getsDatabaseParts, replacesUrl } from '../src/database-variables.ts';
+export {
+  accountOf,
+  databaseNamesOf,
+  databasesOf,
+  hasMigrationCommand,
+  mainDatabaseName,
+  migratedDatabases,
+  migratingService,
+  otherUrlVariables,
+  requireDatabase,
+  schemaChangers,
+  type AppDatabase,
+} from '../src/databases.ts';
 export { canSplitUsers, isRouted, listeningServices, ownsSessions } from '../src/listening-services.ts';
 export { APP_FILE_NAME, locateApp, type AppLocation } from '../src/locate.ts';
 export type {

@@ -4,6 +4,29 @@ import type { Placement, Resources, ValueSource } from './service-model.ts';
 
 export type Database = ManagedDatabase | ExternalDatabase;
 
+export interface Migrations {
+  /** The folder of migration files, relative to the folder of `holdfast.yaml`. */
+  readonly path: string;
+  /** A migration command to run instead of files, with the environment of `service` or else of the first service. */
+  readonly run?: string;
+  readonly service?: string;
+  /** How long the command may run, in ms. */
+  readonly timeout?: number;
+  /** On Kubernetes, at most one of `image` and `configMap` has the files. With neither, `deploy` uploads them. */
+  readonly image?: string;
+  readonly configMap?: string;
+}
+
+/** A database besides the main one. */
+export interface AdditionalDatabase {
+  readonly name: string;
+  readonly migrations?: Migrations;
+  /** The SQL files for it when it is new, relative to the folder of `holdfast.yaml`. */
+  readonly initialData?: readonly string[];
+  /** Set if the server is external. */
+  readonly url?: ValueSource;
+}
+
 export interface ManagedDatabase {
   readonly topology: 'single' | 'replication' | 'galera';
   /** The number of servers, which is 1 with topology `single`. */
@@ -31,11 +54,15 @@ export interface ManagedDatabase {
   readonly logins?: readonly {
     readonly user: string;
     readonly password?: { readonly secret: string; readonly key: string };
+    /** If it is set, only the services with one of these databases get the login. */
+    readonly databases?: readonly string[];
   }[];
   /** The SQL files for a new database, relative to the folder of `holdfast.yaml`. */
   readonly initialData?: readonly string[];
   /** The schema's name on the server. */
   readonly name: string;
+  /** In the order of the file. Use `databasesOf`, which includes the main one. */
+  readonly additional?: readonly AdditionalDatabase[];
   /** The size of the InnoDB buffer pool, in bytes. */
   readonly memory: number;
   /** MariaDB's variables, if the file sets any. */
@@ -61,6 +88,7 @@ export interface ManagedDatabase {
 export interface ExternalDatabase {
   readonly topology: 'external';
   readonly url: ValueSource;
+  readonly additional?: readonly AdditionalDatabase[];
   /** The space-separated URLs of the replicas that a backfill waits for. */
   readonly replicas?: ValueSource;
 }

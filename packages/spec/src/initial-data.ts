@@ -1,6 +1,6 @@
-import type { App } from './model.ts';
+import { databasesOf, type WithDatabases } from './databases.ts';
 
-/** Returns the files of `database.initialData`, relative to holdfast.yaml. */
-export function initialDataOf({ database }: Pick<App, 'database'>): readonly string[] {
-  return database === undefined || database.topology === 'external' ? [] : (database.initialData ?? []);
+/** Returns the files of `initialData`, of all databases. */
+export function initialDataOf(app: WithDatabases): readonly string[] {
+  return databasesOf(app).flatMap(({ initialData = [] }) => initialData);
 }

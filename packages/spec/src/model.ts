@@ -4,26 +4,13 @@
  */
 import type { BackupPolicy, NamedVolume, StoreSettings } from '@holdfast/backup/options';
 import type { Route } from '@holdfast/router/options';
-import type { Database } from './database-model.ts';
+import type { Database, Migrations } from './database-model.ts';
 import type { Router } from './router-model.ts';
 import type { Placement, Service, ValueSource } from './service-model.ts';
 
 export type * from './database-model.ts';
 export type * from './router-model.ts';
 export type * from './service-model.ts';
-
-export interface Migrations {
-  /** The folder of migration files, relative to the folder of `holdfast.yaml`. */
-  readonly path: string;
-  /** A migration command to run instead of files, with the environment of `service` or else of the first service. */
-  readonly run?: string;
-  readonly service?: string;
-  /** How long the command may run, in ms. */
-  readonly timeout?: number;
-  /** On Kubernetes, at most one of `image` and `configMap` has the files. With neither, `deploy` uploads them. */
-  readonly image?: string;
-  readonly configMap?: string;
-}
 
 /** The optional ledger of ordered transaction logs. */
 export interface Ledger {

@@ -19,6 +19,9 @@ export function neededSecrets({ services, database, router, backup, notify }: Ap
     ...services.flatMap(ofService),
     ...ofLogins(database),
     ...ofSource(external?.url, 'database.url'),
+    ...(external?.additional ?? []).flatMap(({ name, url }) =>
+      ofSource(url, `database.additional.${name}.url`),
+    ),
     ...ofSource(external?.replicas, 'database.replicas'),
     ...tlsSecrets(router.tls).flatMap((secret) => withKeys(secret, ['tls.crt', 'tls.key'], 'router.tls')),
     ...ofSource(notify?.webhook, 'notify.webhook'),

@@ -6,6 +6,7 @@ import type { App, ScheduledJob } from './model.ts';
 import { parseFile, parseFiles, type NamedText, type Validated } from './parse-file.ts';
 import { appFileSchema, type AppSpec } from './schema/app-schema.ts';
 import { toApp } from './to-app.ts';
+import { additionalDatabaseFindings } from './validation/additional-databases.ts';
 import { crossFieldFindings } from './validation/cross-field.ts';
 import { draftOf } from './validation/draft.ts';
 import type { ValidationFinding } from './validation/finding.ts';
@@ -63,7 +64,11 @@ function validate(data: unknown): Validated<ParsedApp> {
   const app = toApp(result.data);
   // The schema has accepted the data.
   const spec = data as AppSpec;
-  const ofModel = [...serviceFindings(app, spec), ...jobFindings(app)];
+  const ofModel = [
+    ...serviceFindings(app, spec),
+    ...jobFindings(app),
+    ...additionalDatabaseFindings(app, spec),
+  ];
   return ofModel.length === 0 ? { value: { app, spec }, findings } : { findings: ofModel };
 }
 

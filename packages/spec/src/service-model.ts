@@ -157,6 +157,8 @@ export interface Service {
   readonly isWorker?: true;
   /** Set if the service has no access to the database. */
   readonly databaseAccount?: false;
+  /** The databases that the file names for it. `databaseNamesOf` knows the default. */
+  readonly databases?: readonly string[];
   /** Set if the service connects to the database without the SQL proxy. */
   readonly databaseProxy?: false;
   /** `ledgerAccessOf` knows the default. */

@@ -8,17 +8,9 @@ import {
   type RequestMatch,
   type Route,
 } from '@holdfast/router/options';
-import type {
-  App,
-  Migrations,
-  Router,
-  RouterTls,
-  ScheduledJob,
-  SecretSource,
-  SmokeRequest,
-} from './model.ts';
+import type { App, Router, RouterTls, ScheduledJob, SecretSource, SmokeRequest } from './model.ts';
 import type { AppFile } from './schema/app-schema.ts';
-import { toDatabase } from './to-database.ts';
+import { toDatabase, toMigrations } from './to-database.ts';
 import { toPlacement, toResources } from './to-placement.ts';
 import { toService, toSource, toVolumes, unlessEmpty } from './to-service.ts';
 
@@ -75,10 +67,6 @@ function toJobs({ jobs = {} }: AppFile): ScheduledJob[] {
     ...job,
     ...defined({ timeout }),
   }));
-}
-
-function toMigrations({ path, ...others }: NonNullable<AppFile['migrations']>): Migrations {
-  return { path, ...defined(others) };
 }
 
 function toSmokeRequest({ body, ...request }: AppFile['smoke'][number]): SmokeRequest {

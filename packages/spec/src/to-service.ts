@@ -52,6 +52,7 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
 
 function toAccess({
   databaseAccount,
+  databases,
   databaseProxy,
   changesSchema,
   ledgerAccess,
@@ -60,7 +61,7 @@ function toAccess({
     ...(databaseAccount === false ? { databaseAccount } : {}),
     ...(databaseProxy === false ? { databaseProxy } : {}),
     ...(changesSchema ? { changesSchema } : {}),
-    ...defined({ ledgerAccess }),
+    ...defined({ databases, ledgerAccess }),
   };
 }
 

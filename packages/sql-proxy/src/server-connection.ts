@@ -96,6 +96,8 @@ export class ServerConnection {
   /** The connection's id on the server. */
   id = 0;
   isLoggedIn = false;
+  /** The account of the last login. */
+  user = '';
   onLost = (_reason: string): void => undefined;
   onDrain = (): void => undefined;
 
@@ -185,6 +187,7 @@ export class ServerConnection {
       ({ bytes } = await this.request(packet(bytes.readUInt8(3) + 1, again), 'one-packet'));
     }
     this.isLoggedIn = true;
+    this.user = login.user;
     return bytes.subarray(HEADER);
   }
 

@@ -3,7 +3,7 @@
  * current one, and is called whenever the client, the server or the routes have changed.
  */
 import { messageOf } from '@holdfast/base';
-import { migratorUser } from '@holdfast/mariadb/accounts';
+import { isMigratorUser } from '@holdfast/mariadb/accounts';
 import { approvalFor } from './approve-command.ts';
 import { ClientConnection } from './client-connection.ts';
 import { authenticate, LoginRefused, type Admission, type ClientLogin } from './client-login.ts';
@@ -324,7 +324,7 @@ export class Session implements SessionView, CommandOwner {
     this.#host.waiting.add(this, (error) => this.#giveUp(error));
     const ok = await server.logIn(this.login, password);
     if (forClient(this.#phase).kind === 'logging-in') {
-      if (this.login.user === migratorUser) await this.#host.admit(this, server);
+      if (isMigratorUser(this.login.user)) await this.#host.admit(this, server);
       this.#completeLogin(ok);
       server.defer(TRACK, (error) => this.fail(error));
     } else await arrive(this.#placement(link));
@@ -426,7 +426,7 @@ export class Session implements SessionView, CommandOwner {
 
   #send(command: ClientCommand, server: ServerConnection): void {
     const isValid = this.allowsMultiStatements || command.traits?.statements.length === 1;
-    const retries = this.login.user === migratorUser && isValid ? retriesFor(command, this.state) : undefined;
+    const retries = isMigratorUser(this.login.user) && isValid ? retriesFor(command, this.state) : undefined;
     const running = new RunningCommand(command, this, server, retries);
     this.#on({ kind: 'sent', running });
     running.start();

@@ -74,7 +74,7 @@ async function startServer(): Promise<ProxiedServer> {
   ]);
   for (const account of accounts)
     await admin.query('GRANT ALL ON *.* TO ?@? WITH GRANT OPTION', [ACCOUNT.user, account['Host']]);
-  for (const sql of ["SET GLOBAL sql_mode = ''", 'CREATE DATABASE test', ...proxyRoutinesSql(DATABASE)])
+  for (const sql of ["SET GLOBAL sql_mode = ''", 'CREATE DATABASE test', ...proxyRoutinesSql([DATABASE])])
     await admin.query(sql);
   return proxied;
 }

@@ -68,7 +68,7 @@ export class ProxiedServer {
   static async start(options: readonly string[] = [], isEncrypted = false): Promise<ProxiedServer> {
     const server = await startMariadb(testAccounts, ['--max-allowed-packet=64M', ...options]);
     const admin = await createConnection({ ...connectionOptions(server.url()), multipleStatements: true });
-    for (const sql of proxyRoutinesSql('app')) await admin.query(sql);
+    for (const sql of proxyRoutinesSql(['app'])) await admin.query(sql);
     const proxied = new ProxiedServer(server, admin, isEncrypted);
     proxied.port = await proxied.proxy.listen('writes', '127.0.0.1', 0);
     return proxied;

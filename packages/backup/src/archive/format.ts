@@ -114,7 +114,7 @@ export const baseSchema = z.object({
   server: z.string().optional(),
   settings: settings.optional(),
   omitted: z
-    .array(z.object({ table: z.string(), cause: z.string() }))
+    .array(z.object({ table: z.string(), database: z.string().optional(), cause: z.string() }))
     .readonly()
     .optional(),
   /** The size and the digest of the stored object. */

@@ -188,8 +188,9 @@ export class Housekeeping {
   async #mayBegin({ bases }: Known): Promise<boolean> {
     const { archiver, installation, now } = this.#deps;
     const { primary, schemaChangedAt } = archiver.follower;
-    const lock = lockName(installation.settings.database);
-    const isMigrating = (await primary?.isMigrating({ lock }).catch(() => false)) === true;
+    const { database } = installation.settings;
+    const lock = lockName(database);
+    const isMigrating = (await primary?.isMigrating({ lock, database }).catch(() => false)) === true;
     this.#owedSince ??= now();
     return mayBegin({
       now: now(),

@@ -2,6 +2,8 @@
 import { printable } from '@holdfast/base/text';
 import { preparedTransactions } from '@holdfast/mariadb';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
+import { listDatabases } from '@holdfast/mariadb';
+import { isOmitted } from '@holdfast/mariadb-ha/backup';
 import { describeOmitted } from '../messages.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import type { RestoredServer } from './restore-aside.ts';
@@ -38,12 +40,18 @@ export async function warnOfNewOmitted(
   { omitted = [] }: RestorePlan,
   { installation, warn }: Work,
 ): Promise<void> {
+  const { database: main } = installation.settings;
   const tables = await session.rows(
-    "SELECT TABLE_NAME AS name, LOWER(ENGINE) AS cause FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND ENGINE IN ('MEMORY', 'CSV')",
-    [installation.settings.database],
+    "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, LOWER(ENGINE) AS cause FROM information_schema.TABLES WHERE FIND_IN_SET(TABLE_SCHEMA, ?) AND ENGINE IN ('MEMORY', 'CSV')",
+    [(await listDatabases(session, main)).join()],
   );
   const added = tables
-    .map(({ name, cause }) => ({ table: String(name), cause: String(cause) }))
-    .filter(({ table }) => omitted.every((known) => known.table !== table));
+    .map(({ db, name, cause }) => ({ schema: String(db), name: String(name), cause: String(cause) }))
+    .filter((table) => !isOmitted(table, omitted, main))
+    .map(({ schema, name, cause }) => ({
+      table: name,
+      database: schema === main ? undefined : schema,
+      cause,
+    }));
   for (const line of describeOmitted(added, false)) warn(line);
 }

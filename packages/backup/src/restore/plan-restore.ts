@@ -30,6 +30,8 @@ export interface RestorePlan extends FoundPoint, UndoneWrites {
   readonly inexact?: Inexactness | undefined;
   /** The table of a dependent statement, if the primary has changed since the base backup that followed it. */
   readonly failedOver?: string | undefined;
+  /** From the request. */
+  readonly migrated?: readonly string[] | undefined;
   /** The tables that it cannot bring back. */
   readonly omitted?: Base['omitted'];
   /** The settings of that time, as `name: value`, that shape tables and that the file no longer has. */
@@ -47,6 +49,8 @@ export interface PlanRequest {
   readonly target: RestoreTarget;
   /** The live data stays, so nothing is undone. */
   readonly isCopy?: boolean;
+  /** If there are several databases: those with migrations, which a hold is put on. */
+  readonly migrated?: readonly string[] | undefined;
 }
 
 const NOTHING_UNDONE: UndoneWrites = {
@@ -76,6 +80,7 @@ export async function planRestore(history: History, request: PlanRequest, work: 
     return {
       ...found,
       time,
+      ...(request.migrated && { migrated: request.migrated }),
       ...(await surroundingsOf(history, found.point, work)),
       ...(request.isCopy === true ? NOTHING_UNDONE : await undoneWrites(history, found.point, work)),
       erasures: await erasuresAfter(history, start - 1, work),
@@ -212,14 +217,12 @@ interface Match extends Required<Omit<FoundPoint, 'point'>> {
   readonly previous: number | undefined;
 }
 
-async function lastMatch(
-  open: OpenEntry,
-  matches: (statement: string) => boolean,
-): Promise<Match | undefined> {
+async function lastMatch(open: OpenEntry, matches: ReturnType<typeof matcherOf>): Promise<Match | undefined> {
   let previous: number | undefined;
   let found: Match | undefined;
-  for await (const { statements, sequence } of transactionsOf(open)) {
-    const before = statements.find(matches);
+  for await (const transaction of transactionsOf(open)) {
+    const { statements, sequence } = transaction;
+    const before = statements.find((statement) => matches(statement, transaction));
     if (before !== undefined) found = { previous, archiveTime: commitTime(open.entry, sequence), before };
     previous = sequence;
   }

@@ -17,6 +17,7 @@ import { dependentStatement, type DependentStatement } from '../archive/dependen
 import type { Base } from '../archive/format.ts';
 import type { Leg, Route } from '../archive/history.ts';
 import { chainOf, eventsOf, type OpenEntry } from '../archive/read-log.ts';
+import type { LoggedStatement } from './event-status.ts';
 import type { Work } from './work.ts';
 
 /** The transactions that were written under the same settings. */
@@ -27,7 +28,7 @@ export interface RelayLog {
   readonly last: string | undefined;
   readonly bytes: number;
   /** The statements that create or change scheduled events. */
-  readonly eventStatements: readonly string[];
+  readonly eventStatements: readonly LoggedStatement[];
   readonly dependent: readonly DependentStatement[];
   /** The statements that may have given a table another name. */
   readonly renames: readonly string[];
@@ -96,7 +97,7 @@ async function* entriesOfLegs(
 /** Leaves out heartbeats, of which an idle day has 400,000. */
 export class RelayFilter {
   last: string | undefined;
-  readonly eventStatements: string[] = [];
+  readonly eventStatements: LoggedStatement[] = [];
   readonly dependent: DependentStatement[] = [];
   readonly renames: string[] = [];
   readonly #omitted: Base['omitted'];
@@ -133,7 +134,11 @@ export class RelayFilter {
     if (this.#large !== transaction && isHeartbeat(transaction)) return [];
     this.last = transaction.gtid;
     if (transaction.hasQuery)
-      this.eventStatements.push(...transaction.statements.filter((sql) => /\bEVENT\b/i.test(sql)));
+      this.eventStatements.push(
+        ...transaction.statements
+          .filter((sql) => /\bEVENT\b/i.test(sql))
+          .map((sql) => ({ sql, database: transaction.database })),
+      );
     const dependent = dependentStatement(transaction, this.#omitted);
     if (dependent !== undefined) this.dependent.push(dependent);
     const { schemaChange = '' } = transaction;

@@ -120,12 +120,11 @@ export async function restoreAside<Result>(
       const { session } = running;
       await session.run('SET SESSION sql_log_bin = 0, enforce_storage_engine = NULL', TOLERATE_MEMORY_TABLES);
       if (events === undefined) await rebuildUnlinked(session, unlinked);
-      events ??= await readEvents(session, database);
+      events ??= await readEvents(session);
       await replay(session, log, work);
       if (later.length > 0) return undefined;
       await restoreEventStatuses(
         session,
-        database,
         eventStatuses(
           events,
           logs.flatMap((one) => one.eventStatements),
@@ -158,7 +157,7 @@ function serverOptions(
   const { data } = scratch;
   const ignored = omitted
     .filter(({ cause }) => cause === 'directory')
-    .map(({ table }) => `--replicate-ignore-table=${database}.${table}`);
+    .map((one) => `--replicate-ignore-table=${one.database ?? database}.${one.table}`);
   return {
     data,
     options: replayOptions(data, settings),

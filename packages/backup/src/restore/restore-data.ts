@@ -43,6 +43,8 @@ export interface DataRequest {
   readonly flush: () => Promise<void>;
 }
 
+const FIND_HOLDS = `SELECT 1 FROM information_schema.TABLES WHERE TABLE_NAME = '${holdTable}'`;
+
 /** The ids that members can have. */
 const SERVER_IDS = [9, 8, 7, 6, 5, 4, 3, 2];
 
@@ -57,9 +59,9 @@ export async function restoreData(history: History, request: DataRequest, work: 
     const latest = await History.read(archive, () => undefined);
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
     const ledger = await repeatErasures(session, { ...plan, erasures }, work);
-    if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time)));
+    if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time), plan.migrated));
     await session.run(...replacePositionSql(request.position));
-    const isHeld = (await session.rows(`SHOW TABLES LIKE '${holdTable}'`)).length > 0;
+    const isHeld = (await session.rows(FIND_HOLDS)).length > 0;
     const number = await nextRestoreNumber(
       archive,
       Math.max(request.sequence, endOf(latest.head).sequence),

@@ -12,12 +12,14 @@ import {
   type Checksum,
   type Queryable,
 } from '@holdfast/mariadb/compare';
-import { quotedName } from '@holdfast/mariadb/sql';
+import { isOmitted } from '@holdfast/mariadb-ha/backup';
+import { quotedName, type TableName } from '@holdfast/mariadb/sql';
 import { mentions } from '../archive/dependent-statements.ts';
 import type { History } from '../archive/history.ts';
 import { describeOmitted } from '../messages.ts';
 import { caveatsOf, type Caveats } from './caveats.ts';
 import { COPY_SESSION, copyRows, describeRows } from './copy-rows.ts';
+import { liveUrl, useRestored, type DatabaseLogin } from './live-database.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { openScratch, RESTORE_USER, restoreAside, type RestoredServer } from './restore-aside.ts';
 import { repeatErasures } from './restore-data.ts';
@@ -27,6 +29,8 @@ export interface TableRequest {
   readonly plan: RestorePlan;
   readonly table: string;
   readonly as: string;
+  /** It is unset for the main database. */
+  readonly login?: DatabaseLogin | undefined;
 }
 
 export interface RestoredTable extends Pick<Caveats, 'inexact'> {
@@ -42,7 +46,8 @@ export async function restoreTable(
   request: TableRequest,
   work: Work,
 ): Promise<RestoredTable> {
-  const connection = await createConnection(connectionOptions(await work.installation.migratorUrl()));
+  const { database } = request.login ?? work.installation.settings;
+  const connection = await createConnection(connectionOptions(await liveUrl(request.login, work)));
   using _ = { [Symbol.dispose]: () => connection.destroy() };
   // The next statement reports a lost connection.
   connection.on('error', () => undefined);
@@ -63,7 +68,7 @@ export async function restoreTable(
     (await live('SELECT 1 FROM DUAL WHERE @@enforce_storage_engine IS NOT NULL')).length > 0;
   const use = async (server: RestoredServer): Promise<RestoredTable> => {
     const { session } = server;
-    await requireRows(server, request.table, work);
+    await requireRows(server, { schema: database, name: request.table }, work);
     const { inexact = [], prepared = [] } = await caveatsOf(server, request.plan, work);
     // They would keep their tables locked.
     for (const id of prepared) await session.run(`XA ROLLBACK ${id}`).catch(() => undefined);
@@ -72,10 +77,11 @@ export async function restoreTable(
         `the copy has no write of the XA transactions that were only prepared at that time: ${prepared.join('; ')}`,
       );
     await repeatErasures(session, request.plan, work);
+    await useRestored(session, database, request.plan.time, work);
     const others = await detach(session, request, needsInnodb);
     const rows = Number(await session.text(`(SELECT COUNT(*) FROM ${UNFINISHED})`));
     try {
-      await copy(server, connection, work);
+      await copy(server, database, connection, work);
       await live(`RENAME TABLE ${UNFINISHED} TO ${quotedName(request.as)}`);
     } catch (error) {
       await live(`DROP TABLE IF EXISTS ${UNFINISHED}`).catch(() => undefined);
@@ -94,14 +100,14 @@ export async function restoreTable(
 
 async function requireRows(
   { session, base }: RestoredServer,
-  name: string,
+  table: TableName,
   { installation, warn }: Work,
 ): Promise<void> {
-  const omitted = base.omitted?.find(({ table }) => table === name);
+  const omitted = base.omitted?.find((one) => isOmitted(table, [one], installation.settings.database));
   if (omitted === undefined) return;
   const [{ engine = 'MEMORY' } = {}] = await session.rows(
     'SELECT ENGINE AS engine FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND BINARY TABLE_NAME = ?',
-    [installation.settings.database, name],
+    [table.schema, table.name],
   );
   const why = describeOmitted([omitted], false).join();
   // The table may have been recreated since the base backup.
@@ -146,8 +152,13 @@ async function detach(
   return tables.filter((name) => name !== table);
 }
 
-async function copy({ session, socketPath }: RestoredServer, to: Connection, work: Work): Promise<void> {
-  const { installation, progress, warn, signal } = work;
+async function copy(
+  { session, socketPath }: RestoredServer,
+  database: string,
+  to: Connection,
+  work: Work,
+): Promise<void> {
+  const { progress, warn, signal } = work;
   const [{ 'Create Table': create } = {}] = await session.rows(`SHOW CREATE TABLE ${UNFINISHED}`);
   const source = await describeRows(session, UNFINISHED);
   if (source.history === 'transactions')
@@ -160,7 +171,7 @@ async function copy({ session, socketPath }: RestoredServer, to: Connection, wor
     // Unlike a variable of the session, this reaches the other servers too.
     return to.query(`SET STATEMENT innodb_strict_mode = OFF FOR ${create}`);
   });
-  const from = { socketPath, user: RESTORE_USER, database: installation.settings.database };
+  const from = { socketPath, user: RESTORE_USER, database };
   const onRows = (rows: number): void => progress(`copying the table: ${counted(rows, 'row')} so far`);
   await copyRows({ ...source, from, to, table: UNFINISHED, onRows, signal });
   if (source.history === 'transactions') return;

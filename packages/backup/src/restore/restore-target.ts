@@ -1,5 +1,7 @@
 /** Parses the point that a user wants to go back to. Pure. */
 import { UserError } from '@holdfast/base';
+import type { Transaction } from '@holdfast/mariadb-ha/backup';
+import { journalTable } from '@holdfast/mariadb/tables';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }
@@ -7,8 +9,10 @@ export type RestoreTarget =
   | { readonly kind: 'time'; readonly time: number; readonly now?: number }
   | { readonly kind: 'archive-time'; readonly time: number }
   | { readonly kind: 'gtid'; readonly gtid: string }
-  | { readonly kind: 'migration'; readonly version: string }
-  | { readonly kind: 'statement'; readonly text: string };
+  /** It is one of the main database, unless `database` names another. */
+  | { readonly kind: 'migration'; readonly version: string; readonly database?: string }
+  /** It may be one of any database, unless `database` names one. */
+  | { readonly kind: 'statement'; readonly text: string; readonly database?: string };
 
 const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(s|secs?|seconds?)$/, 1_000],
@@ -68,8 +72,9 @@ function absoluteTime(text: string): number | undefined {
 }
 
 function beforeTarget(text: string): RestoreTarget {
-  const version = /^(?:\S*\/)?[Vv]?(\d+(?:[._]\d+)*)(?:_\S*)?(?:\.sql)?$/.exec(text)?.[1];
-  if (version !== undefined) return { kind: 'migration', version };
+  const [, database, version] =
+    /^(?:([\w-]+):)?(?:\S*\/)?[Vv]?(\d+(?:[._]\d+)*)(?:_\S*)?(?:\.sql)?$/.exec(text) ?? [];
+  if (version !== undefined) return { kind: 'migration', version, ...(database && { database }) };
   if (wordsOf(text).trim().includes(' ')) return { kind: 'statement', text };
   throw new UserError(
     `--before is a migration such as V12, or words of a statement such as "DROP TABLE orders", not ${JSON.stringify(text)}`,
@@ -79,15 +84,28 @@ function beforeTarget(text: string): RestoreTarget {
 /** Returns a test for the statements of a transaction. */
 export function matcherOf(
   target: Extract<RestoreTarget, { kind: 'migration' | 'statement' }>,
-  database: string,
-): (statement: string) => boolean {
+  main: string,
+): (statement: string, transaction?: Pick<Transaction, 'tables' | 'database'>) => boolean {
+  const { database = main } = target;
   if (target.kind === 'migration') {
     const targetKey = versionKey(target.version);
-    return (statement) => versionKey(FIRST_JOURNAL_ROW.exec(statement)?.[1] ?? '') === targetKey;
+    return (statement, transaction) =>
+      versionKey(FIRST_JOURNAL_ROW.exec(statement)?.[1] ?? '') === targetKey &&
+      transaction?.tables.has(`${database}.${journalTable}`) !== false;
   }
-  const unqualified = (sql: string): string => wordsOf(sql).replaceAll(` ${database.toLowerCase()} . `, ' ');
+  const prefix = `${wordsOf(database)}. `;
+  const unqualified = (sql: string): string => wordsOf(sql).replaceAll(prefix, ' ');
   const words = unqualified(target.text);
-  return (statement) => unqualified(statement).includes(words);
+  const isInDatabase = (
+    statement: string,
+    { tables, database: current }: Pick<Transaction, 'tables' | 'database'>,
+  ): boolean =>
+    tables.size > 0
+      ? tables.values().some((table) => table.startsWith(`${database}.`))
+      : current === database || wordsOf(statement).includes(prefix);
+  return (statement, transaction) =>
+    unqualified(statement).includes(words) &&
+    (target.database === undefined || transaction === undefined || isInDatabase(statement, transaction));
 }
 
 /** The journal gets a row before a migration's first statement runs. */

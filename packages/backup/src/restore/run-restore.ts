@@ -94,7 +94,7 @@ async function inPlace(before: History, { plan, source }: RestoreRequest, work: 
     async afterSwap(restore) {
       try {
         const history = await currentHistory({ source }, work);
-        await afterSwap(history, plan, work);
+        await repeatLiveErasures(history, plan, work);
         const { end = before.head, isWhole = false } = (await endOfReplaced(history, restore)) ?? {};
         const undo = await undoTo(history, end, isWhole && isSaved);
         return { ...undo, replaced: await discardEarlier(history, restore, work) };
@@ -151,7 +151,7 @@ async function rebuilding(
 }
 
 /** Repeats the erasures that the application made while the data was being restored. */
-async function afterSwap(history: History, plan: RestorePlan, work: Work): Promise<void> {
+export async function repeatLiveErasures(history: History, plan: RestorePlan, work: Work): Promise<void> {
   const erasures = await erasuresAfter(history, plan.readUntil, work);
   if (erasures.length > 0)
     await eraseLive(erasures, work).catch((error: unknown) => {

@@ -140,7 +140,7 @@ export class PrimarySite implements WriterSite {
     try {
       // What can be archived, or can fail, while the application still serves does not add to the pause.
       await this.#archiveAll();
-      if (await (await requirePrimary(work)).server.isMigrating({ lock: lockName(database) }))
+      if (await (await requirePrimary(work)).server.isMigrating({ lock: lockName(database), database }))
         throw new OperationError('migrations are running, so try again later');
       await this.#requireRequest(request);
       this.leavingFor = request;

@@ -170,7 +170,7 @@ async function goBack(archive: Archive, plan: RestorePlan, { request, work }: Ta
   const later = await erasuresAfter(await History.read(archive, () => undefined), plan.readUntil, work);
   const erasures = [...plan.erasures, ...later].map(erasureStatement);
   const statements = [
-    ...(request.holdsMigrations ? holdMigrationsSql(timeText(plan.time)) : []),
+    ...(request.holdsMigrations ? holdMigrationsSql(timeText(plan.time), plan.migrated) : []),
     ...erasures,
   ];
   if (statements.length === 0) return;

@@ -1,9 +1,12 @@
 /** Compares a restored server with the digest of the live database at the same position. */
 import { OperationError } from '@holdfast/base';
 import { printable } from '@holdfast/base/text';
-import type { ServerSession } from '@holdfast/mariadb';
+import { listDatabases, type ServerSession } from '@holdfast/mariadb';
 import {
+  allObjects,
+  allTables,
   hasSnapshot,
+  isOmitted,
   portableDefinition,
   type DigestLine,
   type OmittedTable,
@@ -15,12 +18,11 @@ import {
   describeTable,
   differingObjects,
   isSameChecksum,
-  listTables,
-  objectDefinitions,
   type ComparedTable,
   type KeyRange,
   type ListedTable,
 } from '@holdfast/mariadb/compare';
+import { qualifiedName } from '@holdfast/mariadb/sql';
 import type { Work } from '../restore/work.ts';
 import type { Finding } from './judge-findings.ts';
 
@@ -36,26 +38,25 @@ type Line<Kind extends DigestLine['kind']> = Extract<DigestLine, { kind: Kind }>
 /** This many differing ranges of a table are named. */
 const MOST_RANGES = 5;
 
+/** @param only the one schema to compare. The default is all of the application's databases. */
 export async function compareRestore(
   session: ServerSession,
   lines: AsyncIterable<DigestLine> | Iterable<DigestLine>,
   work: Work,
-  database = work.installation.settings.database,
+  only?: string,
 ): Promise<Comparison> {
   await session.run(COMPARING_SESSION);
-  const comparer = new Comparer(session, work);
+  const databases =
+    only === undefined ? await listDatabases(session, work.installation.settings.database) : [only];
+  const comparer = new Comparer(session, work, databases);
   for await (const line of lines) {
     work.signal.throwIfAborted();
-    if (line.kind === 'start') await comparer.start(line, database);
+    if (line.kind === 'start') await comparer.start(line);
     else if (line.kind === 'table') await comparer.table(line);
     else if (line.kind === 'range') await comparer.range(line);
     else if (line.kind === 'changed') comparer.changed(line);
   }
   return { rows: comparer.rows, findings: [...comparer.findings.values()], omitted: comparer.omitted };
-}
-
-function objectOf({ kind, name }: ListedTable): string {
-  return `${kind === 'sequence' ? 'sequence' : 'table'} ${name}`;
 }
 
 class Comparer {
@@ -64,27 +65,39 @@ class Comparer {
   readonly findings = new Map<string, Finding>();
   readonly #session: ServerSession;
   readonly #work: Work;
+  /** Those of the restore. The tables of the first one are named without it. */
+  readonly #databases: readonly string[];
   #restored = new Map<string, ListedTable>();
   /** The table whose ranges come next, unless its definition differs, and the ranges in which it has differed. */
   #current: ComparedTable | undefined;
   #differing: KeyRange[] = [];
   #isInDifference = false;
 
-  constructor(session: ServerSession, work: Work) {
+  constructor(session: ServerSession, work: Work, databases: readonly string[]) {
     this.#session = session;
     this.#work = work;
+    this.#databases = databases;
   }
 
-  async start({ tables, objects, omitted }: Line<'start'>, database: string): Promise<void> {
-    const restored = await listTables(this.#session, database);
-    this.#restored = new Map(restored.map((table) => [table.name, table]));
+  #objectOf({
+    kind,
+    schema,
+    name,
+  }: Pick<ListedTable, 'kind' | 'name'> & { schema?: string | undefined }): string {
+    const prefix = schema === undefined || schema === this.#databases[0] ? '' : `${schema}.`;
+    return `${kind === 'sequence' ? 'sequence' : 'table'} ${prefix}${name}`;
+  }
+
+  async start({ tables, objects, omitted }: Line<'start'>): Promise<void> {
+    const restored = await allTables(this.#session, this.#databases);
+    this.#restored = new Map(restored.map((table) => [qualifiedName(table), table]));
     this.omitted = omitted;
     const named = (list: readonly ListedTable[]): [string, string][] =>
       list
-        .filter(({ name }) => omitted.every(({ table }) => table !== name))
-        .map((table) => [objectOf(table), '']);
+        .filter((table) => !isOmitted(table, omitted, this.#databases[0] ?? ''))
+        .map((table) => [this.#objectOf(table), '']);
     const live = new Map([...objects, ...named(tables)]);
-    const own = new Map([...(await objectDefinitions(this.#session, database)), ...named(restored)]);
+    const own = new Map([...(await allObjects(this.#session, this.#databases)), ...named(restored)]);
     for (const object of differingObjects(live, own)) {
       const detail = own.has(object)
         ? live.has(object)
@@ -96,8 +109,8 @@ class Comparer {
   }
 
   async table({ table, definition }: Line<'table'>): Promise<void> {
-    const object = objectOf(table);
-    const own = this.#restored.get(table.name);
+    const object = this.#objectOf(table);
+    const own = this.#restored.get(qualifiedName(table));
     this.#current = undefined;
     this.#differing = [];
     this.#isInDifference = false;
@@ -123,18 +136,19 @@ class Comparer {
     const ranges = this.#differing.map((one, index) =>
       index < MOST_RANGES ? describeRange(table.key, one) : 'and more',
     );
-    const object = objectOf(table);
+    const object = this.#objectOf(table);
     const isSequence = table.kind === 'sequence';
     this.findings.set(object, {
       kind: isSequence ? 'sequence' : hasSnapshot(table) ? 'rows' : 'unlocked rows',
       object,
       table: table.name,
+      database: table.schema,
       detail: isSequence ? 'has another next value' : `has other rows: ${ranges.join('; ')}`,
     });
   }
 
-  changed({ name }: Line<'changed'>): void {
-    const object = `table ${name}`;
+  changed({ name, schema }: Line<'changed'>): void {
+    const object = this.#objectOf({ kind: 'table', name, schema });
     this.findings.set(object, { kind: 'changed', object, detail: 'was replaced' });
   }
 }

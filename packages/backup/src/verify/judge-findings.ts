@@ -9,6 +9,8 @@ export interface Finding {
   readonly object: string;
   /** The table, if its content differs. */
   readonly table?: string;
+  /** The table's database, by default the main one. */
+  readonly database?: string;
   /** It continues the object's name. It may have keys, so it is never stored. */
   readonly detail: string;
 }
@@ -32,7 +34,8 @@ export class Judge {
 
   /** Takes a transaction that committed while the live database was read. */
   see({ schemaChange = '', tables }: Pick<Transaction, 'schemaChange' | 'tables'>): void {
-    const isWritten = ({ table }: Finding): boolean => tables.has(`${this.#database}.${table}`);
+    const isWritten = ({ table, database = this.#database }: Finding): boolean =>
+      tables.has(`${database}.${table}`);
     // A sequence in use has no value at any position, so its definition is all there is to compare.
     for (const finding of this.#differing)
       if (finding.kind === 'sequence' && isWritten(finding)) this.#differing.delete(finding);

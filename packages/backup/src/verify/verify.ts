@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { messageOf, OperationError } from '@holdfast/base';
 import { counted, listed, printable, withoutQuotes } from '@holdfast/base/text';
-import { quotingMessageOf, type ServerSession } from '@holdfast/mariadb';
-import { quotedName } from '@holdfast/mariadb/sql';
+import { listDatabases, quotingMessageOf, type ServerSession } from '@holdfast/mariadb';
+import { qualifiedName, quotedName } from '@holdfast/mariadb/sql';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import { compactTime, verificationSchema, type Verification } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
@@ -166,15 +166,16 @@ async function checkVolumes(archive: Archive, work: Work): Promise<Checked> {
 }
 
 async function checkTables(session: ServerSession, { installation, progress }: Work): Promise<number> {
-  const { database } = installation.settings;
+  const databases = await listDatabases(session, installation.settings.database);
   const tables = await session.rows(
-    "SELECT TABLE_NAME AS name FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')",
-    [database],
+    "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES WHERE FIND_IN_SET(TABLE_SCHEMA, ?) AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')",
+    [databases.join()],
   );
-  await session.run(`USE ${quotedName(database)}`);
-  for (const name of tables.map((row) => String(row['name']))) {
+  await session.run(`USE ${quotedName(installation.settings.database)}`);
+  for (const table of tables.map((row) => ({ schema: String(row['db']), name: String(row['name']) }))) {
+    const name = table.schema === databases[0] ? table.name : `${table.schema}.${table.name}`;
     progress(`checking the table ${printable(name)}`);
-    const failure = (await session.rows(`CHECK TABLE ${quotedName(name)}`)).find((row) =>
+    const failure = (await session.rows(`CHECK TABLE ${qualifiedName(table)}`)).find((row) =>
       /^error$/i.test(String(row['Msg_type'])),
     );
     if (failure !== undefined)

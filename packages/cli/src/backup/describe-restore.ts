@@ -8,12 +8,11 @@ export function describePoint({ time, before }: RestorePlan): string {
   return before === undefined ? timeText(time) : `just before ${shown(before)}, at ${timeText(time)}`;
 }
 
-export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
+/** @param database the only one that is restored */
+export function describePlan(plan: RestorePlan, isCopy: boolean, database?: string): string[] {
   const { omitted = [], lostSettings = [], failedOver } = plan;
   return [
-    ...(isCopy
-      ? [`The copy gets the state of ${describePoint(plan)}.`]
-      : [`The database goes back to ${describePoint(plan)}.`, ...describeLoss(plan)]),
+    ...(isCopy ? [`The copy gets the state of ${describePoint(plan)}.`] : describeChange(plan, database)),
     ...describeOmitted(omitted, false).map((line) => `Note that ${line}.`),
     ...(lostSettings.length === 0
       ? []
@@ -22,6 +21,18 @@ export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
         ]),
     ...(failedOver === undefined ? [] : [describeFailedOver(failedOver)]),
     ...describeInexact(plan),
+  ];
+}
+
+/** The plan counts the transactions of all databases, so for one of them only its tables are named. */
+function describeChange(plan: RestorePlan, database: string | undefined): string[] {
+  if (database === undefined)
+    return [`The database goes back to ${describePoint(plan)}.`, ...describeLoss(plan)];
+  const tables = printable(listed(Object.keys(plan.tables)));
+  const among = tables === '' ? '' : `, such as those to ${tables}`;
+  return [
+    `The database ${database} goes back to ${describePoint(plan)}.`,
+    `That undoes all later writes to it${among}.`,
   ];
 }
 

@@ -7,14 +7,17 @@ import { connect, onPlatform, targetFlags } from '@holdfast/client';
 import {
   describeRestarts,
   flagsOfCopy,
+  inDatabase,
+  migratorLogin,
+  planDatabaseRestore,
   planRestore,
   planSecrets,
   type FinishedRestore,
   type PlannedRestore,
 } from '@holdfast/client/backup';
 import { recordRestore } from '../operations/record-restore.ts';
-import { createInterface } from 'node:readline/promises';
 import type { CommandContext } from '../command.ts';
+import { requireConsent } from '../consent.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { readIdentities, type KeyOptions } from './backup.ts';
@@ -33,6 +36,8 @@ import { restartAfterRestore } from './restart-after-restore.ts';
 export interface RestoreOptions extends KeyOptions {
   readonly to?: string;
   readonly before?: string;
+  /** Restores only this database, or names that of `table`. */
+  readonly database?: string;
   readonly table?: string;
   readonly as?: string;
   readonly skipVolumes?: boolean;
@@ -52,18 +57,23 @@ export interface RestoreOptions extends KeyOptions {
 export async function restore(options: RestoreOptions, context: CommandContext): Promise<number> {
   requireUsable(options);
   const to = parseTarget(options, Date.now());
+  const { database } = options;
   if (options.table !== undefined) return restoreTable(options.table, to, options, context);
   if (options.secrets === true) return restoreSecrets(to, options, context);
   const say = (text: string): void => print(context, text, options.json === true ? 'stderr' : 'stdout');
   using progress = new StepProgress(context);
   const request = { ...options, identities: await readIdentities(options, context) };
-  const planned = await planRestore(progress.targetOf(options), to, request, progress.show);
+  const target = progress.targetOf(options);
+  const planned =
+    database === undefined
+      ? await planRestore(target, to, request, progress.show)
+      : await planDatabaseRestore(target, to, { ...request, database }, progress.show);
   const { plan, volumes, notes, restarts, isRebuild } = planned;
   const restartNotes = options.restart === false ? [] : describeRestarts(restarts);
   progress.pause();
   const isCopy = options.into !== undefined;
   for (const line of [
-    ...describePlan(plan, isCopy),
+    ...describePlan(plan, isCopy, database),
     ...describeVolumes(volumes, plan),
     ...notes,
     ...restartNotes,
@@ -126,6 +136,10 @@ function requireUsable(options: RestoreOptions): void {
       table !== undefined && (into ?? from) !== undefined,
       '--table recovers into the running application from its own backup, so it takes no --into or --from',
     ],
+    [
+      options.database !== undefined && [into, from, secrets].some((given) => given !== undefined),
+      '--database restores into the running application from its own backup, so it takes no --into, --from or --secrets',
+    ],
     [lacks(endpoint ?? region, from), '--endpoint and --region need --from'],
     [
       secrets === true && [table, into, options.skipVolumes].some((given) => given !== undefined),
@@ -145,18 +159,6 @@ function losesSomething({ plan, notes }: PlannedRestore, isCopy: boolean): boole
   );
 }
 
-export async function requireConsent(
-  { stderr: output, interrupted: signal }: CommandContext,
-  question = 'Restore?',
-  refusal = 'nothing was restored',
-): Promise<void> {
-  if (!process.stdin.isTTY) throw new UserError(`${refusal}. To go on, add --yes`);
-  const terminal = createInterface({ input: process.stdin, output });
-  const answer = await terminal.question(`${question} [y/N] `, { signal }).catch(() => '');
-  terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new UserError(refusal);
-}
-
 function describeResult(
   finished: FinishedRestore,
   planned: PlannedRestore,
@@ -170,7 +172,8 @@ function describeResult(
         : `See: holdfast status --context ${context} --namespace ${into}`;
     return [`The copy is restored, and never writes to the original's archive. ${next}`];
   }
-  const flags = `${options.skipVolumes === true ? ' --skip-volumes' : ''}${targetFlags(options)}`;
+  const only = options.database === undefined ? '' : ` --database ${options.database}`;
+  const flags = `${only}${options.skipVolumes === true ? ' --skip-volumes' : ''}${targetFlags(options)}`;
   return [
     `The database ${restoredVolumes(planned).length > 0 ? 'and the volumes are' : 'is'} restored.${from === undefined ? ` ${describeUndo(finished, flags)}` : ''}`,
     ...(finished.migrationsHeld ? [heldNote(options)] : []),
@@ -229,16 +232,23 @@ async function restoreTable(
 ): Promise<number> {
   const { as = `${table}_restored` } = options;
   using progress = new StepProgress(context);
-  const access = await (await connect(progress.targetOf(options))).backup();
+  const client = await connect(progress.targetOf(options));
+  const access = await client.backup();
+  const { database } = options;
+  const login = database === undefined ? undefined : await migratorLogin(client, database);
   const source = { identities: await readIdentities(options, context) };
-  const plan = await access.run('plan', { source, target, isCopy: true }, progress.show);
+  const plan = await access.run(
+    'plan',
+    { source, target: database === undefined ? target : inDatabase(target, database), isCopy: true },
+    progress.show,
+  );
   progress.pause();
   // The copy replaces nothing, so there is no need to ask.
   if (plan.inexact?.statements.some((one) => one.table === table) === true)
     print(context, describeInexact(plan).join('\n'), 'stderr');
   const failedOver = plan.failedOver === table ? table : undefined;
   if (failedOver !== undefined) print(context, describeFailedOver(failedOver), 'stderr');
-  const restored = await access.run('table', { source, plan, table, as }, progress.show);
+  const restored = await access.run('table', { source, plan, table, as, login }, progress.show);
   const { rows, inexact } = typeof restored === 'number' ? { rows: restored, inexact: undefined } : restored;
   progress.pause();
   if (options.json === true) printJson(context, { time: plan.time, table: as, rows, inexact, failedOver });

@@ -79,7 +79,11 @@ export function addRestore(add: AddCommand): void {
     )
     .option(
       '--before <change>',
-      'the last migration with this version, such as V12, or the last statement with these words',
+      'the last migration with this version, such as V12 or DATABASE:V12, or the last statement with these words',
+    )
+    .option(
+      '--database <name>',
+      'take only this database back, and let the others go on; with --table, its database',
     )
     .option('--table <name>', 'recover only this table, under another name')
     .option('--as <name>', 'with --table: that name (default: NAME_restored)')

@@ -1,11 +1,11 @@
 /** Defines the `holdfast database` commands. */
-import type { AddCommand } from '../command.ts';
-import type { ShellOptions } from '../database-data.ts';
+import type { AddCommand, CommonOptions } from '../command.ts';
+import type { DropOptions, ShellOptions } from '../database-data.ts';
 import type { ImportOptions } from '../database-import.ts';
 import type { RotateOptions, SwitchoverOptions, TunnelOptions, UrlOptions } from '../database.ts';
 import type { VerifyCommandOptions } from '../database-verify.ts';
 import { addActivity } from './activity.ts';
-import { onCluster } from './define.ts';
+import { DATABASE_OPTION, onCluster, type DatabaseOption } from './define.ts';
 import { port } from './operate.ts';
 
 const LOGIN = 'include the user and password of an entry of database.accounts, a service, or migrator';
@@ -22,6 +22,7 @@ export function addDatabase(addCommand: AddCommand): void {
     { examples: ['database url --login migrator'] },
   )
     .option('--read', 'the URL that reads from the replicas')
+    .option(...DATABASE_OPTION)
     .option('--login <name>', LOGIN);
   add<TunnelOptions>(
     'tunnel',
@@ -34,6 +35,7 @@ export function addDatabase(addCommand: AddCommand): void {
       ],
     },
   )
+    .option(...DATABASE_OPTION)
     .option('--login <name>', LOGIN)
     .option('--read', 'forward to a replica if there is one')
     .option('--port <number>', 'the port on 127.0.0.1 (default: any free one)', port);
@@ -77,14 +79,15 @@ function addData(add: AddCommand): void {
     async (c, o) => (await import('../database-data.ts')).databaseShell(o, c),
     { examples: ['database shell', "database shell --read -e 'SELECT COUNT(*) FROM member'"] },
   )
+    .option(...DATABASE_OPTION)
     .option('-e, --execute <sql>', 'run these statements and exit')
     .option('--read', 'open a read-only session, on a replica if there is one');
-  add(
+  add<CommonOptions & DatabaseOption>(
     'dump [file]',
     'write a consistent SQL dump to a new file (.gz and .zst are compressed) or to stdout, without blocking writes',
     async (c, o, [file = '-']) => (await import('../database-data.ts')).databaseDump(file, o, c),
     { examples: ['database dump backup.sql.zst'] },
-  );
+  ).option(...DATABASE_OPTION);
   add<ImportOptions>(
     'import [file]',
     'import a dump (plain, gzip, zstd or xz, and - for stdin) or a running database, completely or not at all',
@@ -113,6 +116,16 @@ function addData(add: AddCommand): void {
       'with --replace: keep users, workers and jobs out until the instances have restarted',
     )
     .option('--no-maintenance', 'do not offer that on a terminal')
-    .option('--database <name>', 'the database to take from a dump that has several')
+    .option('--into <name>', 'one of database.additional (default: the main database)')
+    .option(
+      '--database <name>',
+      'the database to take from a dump that has several; also --into, if the file has that database',
+    )
     .option('--allow-no-primary-key', 'accept tables without a primary key on Galera');
+  add<DropOptions>(
+    'drop <name>',
+    'delete the data of a database that the file no longer has',
+    async (c, o, [name = '']) => (await import('../database-data.ts')).databaseDrop(name, o, c),
+    { examples: ['database drop accounts'] },
+  ).option('--yes', 'do not ask');
 }

@@ -24,6 +24,15 @@ export function withEnvironment(command: Command): Command {
 /** A command with this first argument takes it as `--environment`. */
 export const ENVIRONMENT_ARGUMENT = ['[environment]', "one of the file's environments"] as const;
 
+export const DATABASE_OPTION = [
+  '--database <name>',
+  'one of database.additional (default: the main database)',
+] as const;
+
+export interface DatabaseOption {
+  readonly database?: string | undefined;
+}
+
 export const RECREATE =
   'stop the old instances before new ones start; meanwhile requests wait or get the maintenance page';
 

@@ -9,7 +9,7 @@ import type { MigrateBaselineOptions, MigrateTakeOverOptions } from '../migrate/
 import type { MigrateRunOptions, MigrateStatusOptions } from '../migrate/migrate.ts';
 import type { MigrateWaitOptions } from '../migrate/migrate-wait.ts';
 import type { TopologyOptions } from '../migrate/topology-option.ts';
-import { NO_WAIT, onCluster } from './define.ts';
+import { DATABASE_OPTION, NO_WAIT, onCluster } from './define.ts';
 import { withoutCluster } from './without-cluster.ts';
 
 const folder = '--folder <path>';
@@ -55,7 +55,9 @@ export function addMigrate(add: AddCommand): void {
       'show the applied and pending migrations',
       async (c, o, args) => (await import('../migrate/migrate.ts')).migrateStatus(withFolder(o, args), c),
     ),
-  ).option(folder, 'query the database in DATABASE_URL, without a running application');
+  )
+    .option(folder, 'query the database in DATABASE_URL, without a running application')
+    .option('--database <name>', "list the files of one of the application's databases");
   withoutCluster(
     add<MigrateWaitOptions & WithFolder>(
       `wait ${optionalFolder}`,
@@ -73,7 +75,7 @@ export function addMigrate(add: AddCommand): void {
 }
 
 function addInspection(addCommand: AddCommand): void {
-  const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
+  const add: AddCommand = (...definition) => onCluster(addCommand(...definition)).option(...DATABASE_OPTION);
   add<WithFolder>(
     `plan ${optionalFolder}`,
     'show what the pending migrations would change, by a dry run on a shadow database',
@@ -107,7 +109,7 @@ function addInspection(addCommand: AddCommand): void {
 }
 
 function addLint(addCommand: AddCommand): void {
-  const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
+  const add: AddCommand = (...definition) => onCluster(addCommand(...definition)).option(...DATABASE_OPTION);
   add<MigrateLintOptions & WithFolder>(
     `lint ${optionalFolder}`,
     'show what pending migrations lock, copy or break for the running version; exits 1 on errors, 3 when not everything could be tried',
@@ -145,6 +147,7 @@ function addLint(addCommand: AddCommand): void {
     "it switches the server's general log on, which needs the administrator's account. Record on this machine, or name a folder and an administrator's DATABASE_URL",
   )
     .option(folder, 'the migrations: record the database in DATABASE_URL, without a holdfast.yaml')
+    .option(...DATABASE_OPTION)
     .option('--for <time>', 'how long to record; Ctrl-C stops early', '5m')
     .option('--recording <file>', 'the output file (default: recording.jsonl in the folder)')
     .option('--anew', 'discard what the file already contains');
@@ -163,6 +166,7 @@ function addAdoption(add: AddCommand): void {
     ),
   )
     .option(folder, folderHelp)
+    .option(...DATABASE_OPTION)
     .option('--table <name>', "the other tool's history table, if it has a custom name");
   onCluster(
     add<MigrateBaselineOptions>(
@@ -180,6 +184,7 @@ function addAdoption(add: AddCommand): void {
   )
     .option(folder, folderHelp)
     .option('--reason <text>', 'how you checked; it is stored in the database')
+    .option(...DATABASE_OPTION)
     .option('--despite-differences', 'proceed even if the schema differs from what these files produce');
 }
 

@@ -2,6 +2,7 @@
 import { EXIT_FAILED } from '@holdfast/base';
 import { describeProblem } from '@holdfast/mariadb/tables';
 import { checkTables } from '@holdfast/migrator';
+import { FURTHER_URL_PREFIX } from '@holdfast/migrator/files';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';
@@ -12,6 +13,9 @@ export async function migrateCheckTables(options: TopologyOptions, context: Comm
   const named = namedTopology(options);
   const target = { url: databaseUrl(context), signal: context.interrupted };
   const { topology, problems } = await checkTables(target, named);
+  for (const [variable, url = ''] of Object.entries(context.env))
+    if (variable.startsWith(FURTHER_URL_PREFIX))
+      problems.push(...(await checkTables({ ...target, url }, topology, true)).problems);
   if (options.json === true) printJson(context, { topology, problems });
   else if (problems.length === 0) print(context, `all tables are safe on ${topology}`);
   // Errors come last, because Kubernetes keeps the end of a container's output.

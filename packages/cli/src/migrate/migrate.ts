@@ -21,6 +21,7 @@ import type { Status } from '@holdfast/engine/status';
 import { durationOf } from '../duration-option.ts';
 import type { ChangeOptions } from '../change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import type { DatabaseOption } from '../commands/define.ts';
 import { print, printJson } from '../display/output.ts';
 import { painter, paintState } from '../display/render-status.ts';
 import { databaseUrl, endingClearly, readSet, replicaUrls, shadowSettings } from './migrate-database.ts';
@@ -43,7 +44,7 @@ export interface MigrateRunOptions extends CommonOptions {
   readonly report?: string;
 }
 
-export interface MigrateStatusOptions extends CommonOptions {
+export interface MigrateStatusOptions extends CommonOptions, DatabaseOption {
   /** The migrations. Without it, the running application reports on its own. */
   readonly folder?: string;
 }
@@ -86,7 +87,7 @@ export async function migrateResume(options: CommonOptions, context: CommandCont
 
 /** @returns 0 when every migration is applied, 1 otherwise */
 export async function migrateStatus(options: MigrateStatusOptions, context: CommandContext): Promise<number> {
-  if (options.folder !== undefined) {
+  if ((options.folder ?? options.database) !== undefined) {
     const { withMigrations } = await import('./with-database.ts');
     return withMigrations(options, context, (found) => statusOfFolder(found.folder, options, found.context));
   }

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { UserError } from '@holdfast/base';
 import { hasSeveralServers, type SeveralServers } from '@holdfast/mariadb/options';
+import { migratedDatabases } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import type { CommandContext, CommonOptions } from '../command.ts';
 
@@ -26,7 +27,9 @@ export async function topologyOfFolder(
   { cwd }: CommandContext,
 ): Promise<SeveralServers | undefined> {
   const loaded = await loadApp(options.app, cwd).catch(() => undefined);
-  if (loaded?.app.migrations === undefined || !hasSeveralServers(loaded.app.database)) return undefined;
-  const isOwn = resolve(loaded.folder, loaded.app.migrations.path) === resolve(cwd, migrations);
+  if (loaded === undefined || !hasSeveralServers(loaded.app.database)) return undefined;
+  const isOwn = migratedDatabases(loaded.app).some(
+    (one) => resolve(loaded.folder, one.migrations.path) === resolve(cwd, migrations),
+  );
   return isOwn ? loaded.app.database.topology : undefined;
 }

@@ -4,10 +4,10 @@
  */
 import { connect, onPlatform } from '@holdfast/client';
 import { localDatabase } from '@holdfast/machine';
-import { migratorUser } from '@holdfast/mariadb/accounts';
 import { loadApp } from '@holdfast/spec/parse';
 import { requireContextForNamespace } from '../cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import type { DatabaseOption } from '../commands/define.ts';
 import {
   locateMigrations,
   migrationsFolder,
@@ -18,13 +18,17 @@ import {
 type Work = (context: CommandContext) => Promise<number>;
 
 /** Runs a command that needs no migration files. */
-export function withDatabase(options: CommonOptions, context: CommandContext, work: Work): Promise<number> {
+export function withDatabase(
+  options: CommonOptions & DatabaseOption,
+  context: CommandContext,
+  work: Work,
+): Promise<number> {
   requireContextForNamespace(options);
   return onPlatform(options, {
     async machine() {
       if (namesDatabase(options, context)) return work(context);
       const { app, folder } = await loadApp(options.app, context.cwd);
-      const { url } = await localDatabase(app, folder, { user: migratorUser, shell: context.env });
+      const { url } = await localDatabase(app, folder, { name: options.database, shell: context.env });
       return work(withUrl(context, url));
     },
     cluster: () => onClusterDatabase(options, context, work),
@@ -36,7 +40,7 @@ export function withDatabase(options: CommonOptions, context: CommandContext, wo
  * @param adopts the command marks files as applied, so a cluster's controller must compare them with the database again
  */
 export function withMigrations(
-  options: CommonOptions & { readonly folder?: string },
+  options: CommonOptions & DatabaseOption & { readonly folder?: string },
   context: CommandContext,
   work: (located: LocatedMigrations) => Promise<number>,
   { adopts = false } = {},
@@ -52,13 +56,13 @@ export function withMigrations(
 }
 
 async function onClusterDatabase(
-  options: CommonOptions,
+  options: CommonOptions & DatabaseOption,
   context: CommandContext,
   work: Work,
   rerunsMigrations = false,
 ): Promise<number> {
   const database = await (await connect(targetOf(options, context))).database();
-  await using access = await database.access();
+  await using access = await database.access({ database: options.database });
   const code = await work(withUrl(context, access.url));
   if (rerunsMigrations) await database.rerunMigrations();
   return code;
@@ -68,7 +72,7 @@ function withUrl(context: CommandContext, url: string): CommandContext {
   return { ...context, env: { ...context.env, DATABASE_URL: url } };
 }
 
-async function ownFolder(options: CommonOptions, { cwd }: CommandContext): Promise<string> {
+async function ownFolder(options: CommonOptions & DatabaseOption, { cwd }: CommandContext): Promise<string> {
   const { app, folder } = await loadApp(options.app, cwd, options.values);
-  return migrationsFolder(app, folder);
+  return migrationsFolder(app, folder, options.database);
 }

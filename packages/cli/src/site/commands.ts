@@ -24,7 +24,8 @@ import {
 } from '@holdfast/client/backup';
 import { type CommandContext, type CommonOptions, targetOf } from '../command.ts';
 import { StepProgress } from '../display/step-progress.ts';
-import { requireConsent, heldNote, type RestoreOptions, start } from '../backup/restore.ts';
+import { heldNote, type RestoreOptions, start } from '../backup/restore.ts';
+import { requireConsent } from '../consent.ts';
 import { printJson, print } from '../display/output.ts';
 import { readIdentities, type KeyOptions } from '../backup/backup.ts';
 import { followRestore } from '../backup/follow-restore.ts';

@@ -13,7 +13,7 @@ import {
 import { messageOf, UserError } from '@holdfast/base';
 import { listed, shellWord, timeText } from '@holdfast/base/text';
 import { holdReason } from '@holdfast/mariadb/tables';
-import type { App } from '@holdfast/spec';
+import { migratedDatabases, type App } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { connect, platformOf } from '../connect.ts';
 import { targetFlags } from '../problems.ts';
@@ -155,7 +155,7 @@ export async function readArchive(
   const newest = await rebuild.run('state', { source: given, named }, progress);
   const more = newest === null ? [] : [newest.key, ...(newest.formerKeys ?? [])].map(identityOf);
   const source = { ...given, identities: [...(given.identities ?? []), ...more] };
-  const plan = await rebuild.run('plan', { source, target: sentAt(to, Date.now()) }, progress);
+  const plan = await rebuild.run('plan', planRequest(app, source, to), progress);
   const missing = await missingSecrets(rebuild.secrets, app);
   const entry = keepsSecrets(request) ? undefined : plan.point.entry;
   const query = { source, named, entry, needed: neededValues(app, missing) };
@@ -182,15 +182,23 @@ export function flagsOfCopy(target: Pick<Target, 'context' | 'values'>, into: st
     : targetFlags({ ...target, namespace: into });
 }
 
+/** @param only the one database that is restored */
 export async function needsHold(
   access: BackupAccess,
   { source, plan, state }: ArchiveContent,
+  only?: string,
 ): Promise<boolean> {
-  const { migrations } = access.app;
-  if (migrations === undefined) return false;
+  const migrated = migratedDatabases(access.app).filter(({ name }) => (only ?? name) === name);
+  if (migrated.length === 0) return false;
   const facts = await access.run('migrations', { source }).catch(() => undefined);
   const own = plan.writer === 'this' ? facts?.migrated : undefined;
-  return undoesMigration(migrations, plan, facts && { ...facts, migrated: own ?? state?.migrated });
+  const known = facts && { ...facts, migrated: own ?? state?.migrated };
+  return migrated.some(({ migrations }) => undoesMigration(migrations, plan, known));
+}
+
+function planRequest(app: App, source: ArchiveSource, target: RestoreTarget): RequestOf<'plan'> {
+  const migrated = app.database?.additional && migratedDatabases(app).map(({ name }) => name);
+  return { source, target: sentAt(target, Date.now()), ...(migrated && { migrated }) };
 }
 
 async function planVolumes(
@@ -205,7 +213,7 @@ async function planVolumes(
 }
 
 /** Refuses another installation's archive. Otherwise a forgotten --context would take over production's. */
-function requireOwn({ writer }: RestorePlan): void {
+export function requireOwn({ writer }: RestorePlan): void {
   if (writer === 'another')
     throw new UserError(
       'the archive belongs to another installation. To restore that one, run this in its folder, or add --context. If it is lost: holdfast restore --from LOCATION',
@@ -227,7 +235,7 @@ async function planInPlace(
   const client = await connect(target);
   const access = await client.backup();
   const source = { identities: request.identities };
-  const plan = await access.run('plan', { source, target: sentAt(to, Date.now()) }, progress);
+  const plan = await access.run('plan', planRequest(access.app, source, to), progress);
   requireOwn(plan);
   const volumes = await planVolumes(
     access,
@@ -235,7 +243,6 @@ async function planInPlace(
     { source, time: plan.archiveTime, isUndoable: true },
     progress,
   );
-  const { migrations, ledger } = access.app;
   const holdsMigrations = await needsHold(access, { source, plan, state: null });
   const { stops = [] } = volumes ?? {};
   const running =
@@ -252,25 +259,38 @@ async function planInPlace(
       const restored = await access.run('restore', { source, plan, volumes, holdsMigrations }, show);
       const { undo, undoTarget, replaced, isHeld = holdsMigrations, inexact, prepared } = restored;
       const result = { undo, undoTarget, replaced, migrationsHeld: holdsMigrations, inexact, prepared };
-      const afterwards =
-        (step: string) =>
-        (error: unknown): never[] => {
-          target.notify(`warning: the data is restored, but ${step}: ${messageOf(error)}`);
-          return [];
-        };
-      if (migrations !== undefined)
-        await holdMigrations(client, plan, isHeld).catch(
-          afterwards('the migrations were not compared with it'),
-        );
-      if (ledger === undefined) return { ...result, ledger: [] };
-      show('continuing the ledger');
-      const continued = continueLedger(await client.ledger(), target.interrupted);
       return {
         ...result,
-        ledger: await continued.catch(afterwards('the ledger still needs holdfast ledger new-origin')),
+        ledger: await continueAfterRestore(client, access.app, { plan, isHeld }, target, show),
       };
     },
   };
+}
+
+/** Brings the migrations and the ledger in line with restored data. A failure here is only a warning. */
+export async function continueAfterRestore(
+  client: AppClient,
+  app: App,
+  {
+    plan,
+    isHeld,
+    hasLedger = true,
+  }: { readonly plan: RestorePlan; readonly isHeld: boolean; readonly hasLedger?: boolean },
+  target: Target,
+  show: ShowProgress,
+): Promise<readonly LostReceipts[]> {
+  const afterwards =
+    (step: string) =>
+    (error: unknown): never[] => {
+      target.notify(`warning: the data is restored, but ${step}: ${messageOf(error)}`);
+      return [];
+    };
+  if (migratedDatabases(app).length > 0)
+    await holdMigrations(client, plan, isHeld).catch(afterwards('the migrations were not compared with it'));
+  if (app.ledger === undefined || !hasLedger) return [];
+  show('continuing the ledger');
+  const continued = continueLedger(await client.ledger(), target.interrupted);
+  return continued.catch(afterwards('the ledger still needs holdfast ledger new-origin'));
 }
 
 /** Migrations that are applied and were not undone need no new run, so the application stays ready. */

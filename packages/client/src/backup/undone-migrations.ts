@@ -15,11 +15,16 @@ export function undoesMigration(
   facts: MigrationFacts | undefined,
 ): boolean {
   if (migrations === undefined) return false;
-  if (facts === undefined || journalTable in plan.tables) return true;
+  if (facts === undefined || Object.keys(plan.tables).some(isJournal)) return true;
   // The plan lists neither what an earlier restore has undone, nor what a gap hides.
   const isIncomplete = plan.point.segment !== facts.segment;
   if (migrations.run === undefined) return isIncomplete;
   return (isIncomplete || plan.transactions > 0) && hasRunSince(plan, facts, isIncomplete);
+}
+
+/** A table outside the main database is named with its database. */
+function isJournal(table: string): boolean {
+  return table.split('.').at(-1) === journalTable;
 }
 
 /** An archive of an earlier release does not know when the command ran, so any schema change may be its work. */

@@ -18,7 +18,7 @@ import {
 import { divideByContract } from '@holdfast/migrator/files';
 import { requireNoInterruptedImport } from '@holdfast/migrator/import';
 import { mayFailOnRows } from '@holdfast/migrator/lint';
-import type { App } from '@holdfast/spec';
+import { migratedDatabases, type App, type AppDatabase } from '@holdfast/spec';
 import type { AppClient, Target } from '../app-client.ts';
 import { missingSecrets } from '../backup/saved-secrets.ts';
 import { platformOf } from '../connect.ts';
@@ -95,18 +95,24 @@ async function ledgerBlockers({ client, app, inspection }: Replica): Promise<str
 }
 
 /** A promotion that finds a newer journal when it has caught up is outdated, and is checked again. */
-async function migrationBlockers({
-  target,
-  client,
-  app,
-  inspection,
-  undoesMigration,
-}: Replica): Promise<string[]> {
-  if (app.migrations === undefined || inspection.awaits !== undefined || undoesMigration === true) return [];
+async function migrationBlockers(replica: Replica): Promise<string[]> {
+  const { app, inspection, undoesMigration } = replica;
+  if (inspection.awaits !== undefined || undoesMigration === true) return [];
+  const blockers = new Set<string>();
+  for (const database of migratedDatabases(app))
+    for (const text of await blockersIn(database, replica))
+      blockers.add(database.isMain || text === HELD ? text : `in ${database.name}, ${text}`);
+  return [...blockers];
+}
+
+async function blockersIn(
+  { name, migrations }: AppDatabase,
+  { target, client, inspection }: Replica,
+): Promise<string[]> {
   const database = await client.database();
-  const set = await database.migrationFiles();
-  if (set === undefined) return inspection.isHeld && app.migrations.run !== undefined ? [HELD] : [];
-  await using access = await database.access();
+  const set = await database.migrationFiles(name);
+  if (set === undefined) return inspection.isHeld && migrations?.run !== undefined ? [HELD] : [];
+  await using access = await database.access({ database: name });
   const run = { url: access.url, set, signal: target.interrupted };
   await withTarget(run, requireNoInterruptedImport);
   const { files } = await migrationStatus(run);

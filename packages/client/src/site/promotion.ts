@@ -16,7 +16,7 @@ import type { BackupStatus } from '@holdfast/backup/status';
 import { messageOf, OperationError, pollUntil, UserError } from '@holdfast/base';
 import { timeText } from '@holdfast/base/text';
 import { holdReason } from '@holdfast/mariadb/tables';
-import type { App } from '@holdfast/spec';
+import { migratedDatabases, type App } from '@holdfast/spec';
 import { initialDataOf } from '@holdfast/spec/parse';
 import type { AppClient, Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
@@ -122,7 +122,7 @@ async function planOrder(
     id,
     isForced,
     turn,
-    checked: holdsMigrations || app.migrations === undefined ? { secrets: checked.secrets } : checked,
+    checked: holdsMigrations || migratedDatabases(app).length === 0 ? { secrets: checked.secrets } : checked,
     plan,
     holdsMigrations,
     hasLedger: app.ledger !== undefined,
@@ -188,7 +188,7 @@ async function withMigrationsReset(
 ): Promise<Promoted> {
   // A site that began as a replica may still have the hold of a new database, which ends here too.
   const { app } = site.access;
-  if (app.migrations === undefined && initialDataOf(app).length === 0) return follow(site, order);
+  if (migratedDatabases(app).length === 0 && initialDataOf(app).length === 0) return follow(site, order);
   const database = await site.client.database();
   // A restore that has not arrived may bring a hold, and a forced promotion is not checked again.
   const mayBeHeld = order.holdsMigrations || isHeld || (order.isForced && awaits === 'restore');

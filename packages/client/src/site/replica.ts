@@ -4,6 +4,7 @@ import { isBucket } from '@holdfast/backup/options';
 import { hasOnlyCopy, isOpen, type Inspection, type SiteComparison } from '@holdfast/backup/site';
 import { NO_SITE, type BackupStatus, type SiteStatus } from '@holdfast/backup/status';
 import { OperationError, UserError } from '@holdfast/base';
+import { migratedDatabases } from '@holdfast/spec';
 import type { Target } from '../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../backup/backup-access.ts';
 import type { RebuildRequest } from '../backup/rebuild.ts';
@@ -123,7 +124,7 @@ export async function siteReport(target: Target): Promise<SiteReport> {
     ...(inspection.state === undefined
       ? ["It needs --key FILE, because no key here opens the primary site's secrets."]
       : []),
-    ...(app.migrations !== undefined && inspection.awaits !== undefined
+    ...(migratedDatabases(app).length > 0 && inspection.awaits !== undefined
       ? ["It compares the migration files once this site has applied the primary site's last migration."]
       : []),
     'It needs permission to write to the store. To try that: holdfast drill lose-site',

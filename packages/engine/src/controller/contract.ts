@@ -6,6 +6,8 @@
  * of them is ready. An application is ready without its contract.
  */
 import { compareVersions, missingContractText } from '@holdfast/migrator/files';
+import { databasesOf } from '@holdfast/spec';
+import { contractOf, type NamedDatabase } from '../platform/combined-migrations.ts';
 import type { ContractObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
 import type { ContractStatus } from '../platform/status.ts';
@@ -19,6 +21,8 @@ export interface ContractFacts {
   readonly desired: Desired;
   readonly observed: Observation;
 }
+
+const MAIN: NamedDatabase = { name: '', isMain: true };
 
 const REMEDY = 'Everything keeps running. Fix the file and deploy it, or try again: holdfast migrate run';
 
@@ -101,9 +105,17 @@ export function downgradeBlocker(
   const { active } = desired;
   const contract = activeContract({ desired, observed });
   if (active?.contract === undefined || contract?.state !== 'applied') return undefined;
-  if (candidate.contract !== undefined && compareVersions(candidate.contract, active.contract) >= 0)
-    return undefined;
-  return missingContractText(contract.files.join(', '));
+  const names = databasesOf(candidate.app).map(({ name }) => name);
+  const lacksContract = (database: NamedDatabase): boolean => {
+    const [applied, own] = [active, candidate].map((version) => contractOf(version.contract, database));
+    return applied !== undefined && (own === undefined || compareVersions(own, applied) < 0);
+  };
+  // A version without an additional database needs nothing of it.
+  const needed = [
+    MAIN,
+    ...databasesOf(active.app).filter(({ name, isMain }) => !isMain && names.includes(name)),
+  ];
+  return needed.some(lacksContract) ? missingContractText(contract.files.join(', ')) : undefined;
 }
 
 /** Returns the note that a plan shows for a contract in the desired release. */

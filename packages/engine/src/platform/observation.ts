@@ -162,6 +162,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly lostProxy?: string;
   /** A change of `database.settings` has yet to be passed to the servers. */
   readonly hasNewSettings?: true;
+  /** Machine only: the additional databases that the primary has yet to create. On a cluster, Jobs and pods wait by themselves. */
+  readonly lacks?: readonly string[];
   /** Machine only: the desired settings at the time of this observation. */
   readonly settings?: DatabaseSettings;
   readonly events?: EventHoldObservation;

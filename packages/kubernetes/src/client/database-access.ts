@@ -10,9 +10,9 @@ import { listen, type Target, type UrlRequest } from '@holdfast/client';
 import { directAccess, type SqlAccess } from '@holdfast/client/database';
 import { isForbidden, RESOURCE_TYPES, type ExecStreams } from '@holdfast/kube';
 import { connectionUrl, separateUrls } from '@holdfast/mariadb';
-import { migratorUser } from '@holdfast/mariadb/accounts';
+import { migratorOf, migratorUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
-import type { App, ExternalDatabase } from '@holdfast/spec';
+import { requireDatabase, type App, type ValueSource } from '@holdfast/spec';
 import { PORTS, writePort } from '../platform/objects/names.ts';
 import type { Pod, Secret } from '../platform/observe/kinds.ts';
 import { readDefinition } from './read-definition.ts';
@@ -23,8 +23,9 @@ import { runScript, type ExecScript } from './run-script.ts';
 type Exec = (script: string, args: readonly string[], streams: ExecStreams) => Promise<number | undefined>;
 
 /** The password is read in the pod, because a command's arguments end up in the API server's audit log. */
-const PASSWORD = `cat "$HOLDFAST_ACCOUNTS_FOLDER/${migratorUser}"`;
-const LOGIN = `export MYSQL_PWD="$(${PASSWORD})" LANG=C.UTF-8 MYSQL_HISTFILE=/dev/null`;
+function printPassword(user: string): string {
+  return `cat "$HOLDFAST_ACCOUNTS_FOLDER/${user}"`;
+}
 
 /** Kubernetes leaves a command running when its client disappears, but closes its stdin. Then nothing reads the shell's output either. */
 const UNTIL_STDIN_CLOSES = '"$@" & program=$!; (cat; kill $program $$) <&0 >/dev/null 2>&1 & wait $program';
@@ -36,13 +37,19 @@ const RELAY = 'exec 3<>"/dev/tcp/$1/$2" || exit; cat <&0 >&3 & cat <&3 & wait -n
 export async function clusterAccess(
   cluster: ClusterApp,
   target: Target,
-  { read = false }: UrlRequest = {},
+  { read = false, database: name }: UrlRequest = {},
 ): Promise<SqlAccess> {
   const { object, app } = await readDefinition(cluster);
   const { database } = app;
   if (database === undefined) throw new UserError('the application has no database');
-  if (database.topology === 'external')
-    return directAccess(app, await externalUrl(cluster, database, read), target);
+  const chosen = requireDatabase(app, name);
+  if (database.topology === 'external') {
+    // The replicas' URLs name the main database.
+    const source = (read && chosen.isMain ? database.replicas : undefined) ?? chosen.url ?? database.url;
+    return directAccess(app, await externalUrl(cluster, source), target);
+  }
+  const user = migratorOf(chosen.name, database.name);
+  const setUp = `export MYSQL_PWD="$(${printPassword(user)})" LANG=C.UTF-8 MYSQL_HISTFILE=/dev/null`;
   const pod = await choosePod(cluster, valueAt(object.status, 'database', 'members'));
   const exec: Exec = (script, args, streams) =>
     cluster.client
@@ -54,7 +61,7 @@ export async function clusterAccess(
   // Each pod's proxy leads to the primary or to a replica, and listens only on the pod's own address.
   const host = pod.status?.podIP ?? '';
   const port = String(portOf(app, pod, read));
-  const password = await readPassword(exec, pod);
+  const password = await readPassword(exec, pod, user);
   const relay = await listen(async (socket, signal) => {
     const streams = { stdin: socket, stdout: socket, stderr: new PassThrough().resume(), signal };
     await exec(RELAY, [host, port], streams).catch((error: unknown) => target.notify(messageOf(error)));
@@ -65,23 +72,23 @@ export async function clusterAccess(
     '--skip-ssl',
     `--host=${host}`,
     `--port=${port}`,
-    `--user=${migratorUser}`,
+    `--user=${user}`,
   ];
   return {
     app,
     url: connectionUrl({
-      user: migratorUser,
+      user,
       password,
       host: '127.0.0.1',
       port: relay.port,
-      database: database.name,
+      database: chosen.name,
     }),
     async run(program, args, streams) {
       // Without an input, the end of stdin tells the script that the client has gone.
       const how =
         streams.stdin === undefined
-          ? { script: `${LOGIN}; ${UNTIL_STDIN_CLOSES}`, linger: 'wait' }
-          : { script: `${LOGIN}; ${streams.terminal ? 'exec ' : ''}"$@"` };
+          ? { script: `${setUp}; ${UNTIL_STDIN_CLOSES}`, linger: 'wait' }
+          : { script: `${setUp}; ${streams.terminal ? 'exec ' : ''}"$@"` };
       const withLogin: ExecScript = (script, to) => exec(script, [program, ...login, ...args], to);
       // In raw mode, keys such as Ctrl-C reach the pod's terminal.
       const keyboard = streams.terminal && (streams.stdin as ReadStream).setRawMode(true);
@@ -114,10 +121,10 @@ async function choosePod(cluster: ClusterApp, members: unknown): Promise<Pod> {
   );
 }
 
-async function readPassword(exec: Exec, { metadata }: Pod): Promise<string> {
+async function readPassword(exec: Exec, { metadata }: Pod, user: string): Promise<string> {
   const stdout = new PassThrough();
   const password = text(stdout);
-  const code = await exec(PASSWORD, [], { stdout, stderr: new PassThrough().resume() });
+  const code = await exec(printPassword(user), [], { stdout, stderr: new PassThrough().resume() });
   stdout.end();
   if (code === 0) return (await password).replace(/\r?\n$/, '');
   throw new OperationError(`the migrator's password could not be read in pod ${metadata.name}`);
@@ -129,12 +136,7 @@ export function requireExec(error: unknown): never {
 }
 
 /** An external server has no pod, so it is reached from this machine. */
-async function externalUrl(
-  { client, ref }: ClusterApp,
-  database: ExternalDatabase,
-  read: boolean,
-): Promise<string> {
-  const source = (read ? database.replicas : undefined) ?? database.url;
+async function externalUrl({ client, ref }: ClusterApp, source: ValueSource): Promise<string> {
   let urls = source.kind === 'value' ? source.value : '';
   if (source.kind === 'secret') {
     const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: source.secret });

@@ -1,7 +1,7 @@
 /** Reaches the database of an application on a cluster, through the API server. */
 import { UserError, valueAt } from '@holdfast/base';
 import type { DatabaseClient, Target, UrlRequest } from '@holdfast/client';
-import { userOfLogin } from '@holdfast/client/database';
+import { loginOf } from '@holdfast/client/database';
 import { RESOURCE_TYPES, unlessForbidden, type KubeClient } from '@holdfast/kube';
 import { connectionUrl } from '@holdfast/mariadb';
 import type { DataStamp } from '@holdfast/mariadb-ha/server';
@@ -13,6 +13,7 @@ import type { Pod, Secret, StatefulSet } from '../platform/observe/kinds.ts';
 import { areMembers, isSingleServer } from '../platform/observe/observe-members.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, type AppRef } from './app-access.ts';
+import { writtenMigrations } from './deploy/written-migrations.ts';
 import { readDefinition } from './read-definition.ts';
 import { appSelector } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
@@ -29,7 +30,8 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
     url: (request) => urlOf(request, app),
     access: async (request) => (await import('./database-access.ts')).clusterAccess(app, target, request),
     relay: async (request) => (await import('./database-tunnel.ts')).clusterRelay(app, target, request),
-    migrationFiles: async () => (await import('./migration-set.ts')).clusterMigrationSet(app, target),
+    migrationFiles: async (database) =>
+      (await import('./migration-set.ts')).clusterMigrationSet(app, target, database),
     async rerunMigrations() {
       await changeApp(client, ref, ({ metadata: { annotations = {} } }) =>
         ANNOTATIONS.migrated in annotations ? { annotations: { [ANNOTATIONS.migrated]: null } } : undefined,
@@ -38,7 +40,9 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
     },
     async holdMigrationCommand(reason) {
       await changeApp(client, ref, ({ spec, metadata }) => {
-        const hold = spec.migrations?.run === undefined ? undefined : reason;
+        const hold = writtenMigrations(spec).some(({ migrations }) => migrations.run !== undefined)
+          ? reason
+          : undefined;
         return metadata.annotations?.[ANNOTATIONS.hold] === hold
           ? undefined
           : { annotations: { [ANNOTATIONS.hold]: hold ?? null } };
@@ -56,12 +60,12 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   const isForReads = request.read === true && hasSeveralServers(database);
-  const user = request.login === undefined ? '' : userOfLogin(app, request.login);
+  const { user, database: name } = loginOf(app, request);
   const port = isForReads ? PORTS.databaseReads : writePort(app, user);
   const address = {
     host: `${namesOf(app.name).database}.${ref.namespace}.svc`,
     port: (await runsAlone(client, ref)) ? PORTS.database : port,
-    database: database.name,
+    database: name,
   };
   if (request.login === undefined) return connectionUrl({ user: '', password: '', ...address });
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });

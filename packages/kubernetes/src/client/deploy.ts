@@ -21,7 +21,7 @@ import { appManifest, bundleOf } from './deploy/bundle.ts';
 import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './deploy/cluster-file.ts';
 import { createNamespace } from './deploy/create-namespace.ts';
 import { differences, mayShowOfSpec, type Difference } from './deploy/differences.ts';
-import { migrationsForImage } from './deploy/migration-files.ts';
+import { migrationsForImages } from './deploy/migration-files.ts';
 import { objectChanges, type ObjectChange } from './deploy/object-changes.ts';
 import type { Preparation } from './deploy/preparation.ts';
 import { removeOldFiles, tieToApp, uploadFiles } from './deploy/upload-files.ts';
@@ -82,8 +82,8 @@ async function planDeploy(target: Target, request: DeployRequest): Promise<Deplo
   if (restore === undefined) await checkSecrets(cluster, file.app, target, wait !== false);
   await requireVolumes({ ...cluster, app: file.app }, target.notify);
   warnOfBalancer(file.app, target.notify);
-  const migrations = await migrationsForImage(file);
-  const needsImages = migrations !== undefined || builtServices(file).length > 0;
+  const migrations = await migrationsForImages(file);
+  const needsImages = migrations.length > 0 || builtServices(file).length > 0;
   const preparation =
     registry === undefined && !needsImages
       ? undefined
@@ -234,7 +234,7 @@ export async function diffApp(target: Target): Promise<AppDiff> {
   const live = await deployedSpec(cluster, file);
   const completed = await asDeployed(file, live);
   const { ref, spec } = await bundleOf(completed, namespace);
-  const hasImage = completed.app.migrations?.image !== file.app.migrations?.image;
+  const hasImage = (await migrationsForImages(file)).length > 0;
   const built = [...builtServices(file), ...(hasImage ? ['the migrations'] : [])].join(', ');
   if (built !== '')
     target.notify(`the images of ${built} are not compared; deploy --dry-run shows which would be built`);

@@ -11,7 +11,7 @@ import { connectCluster } from './connection.ts';
 import { pullSecretName, withDeployedAdditions } from './deploy/built-images.ts';
 import { bundleOf } from './deploy/bundle.ts';
 import { loadClusterFile, type ClusterFile } from './deploy/cluster-file.ts';
-import { migrationsForImage } from './deploy/migration-files.ts';
+import { migrationsForImages } from './deploy/migration-files.ts';
 import { EXPORT_HEADER, exportedChart, type ChartFiles } from './export/chart-text.ts';
 import { readDeployed, type Deployed } from './export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './export/pin-images.ts';
@@ -78,7 +78,8 @@ async function completedSpec(
   const { spec } = withDeployedAdditions(file, deployed?.spec);
   if (spec.imagePullSecrets !== file.spec.imagePullSecrets)
     notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
-  return (await migrationsForImage(file)) === undefined ? spec : withBuiltMigrations(spec);
+  const built = await migrationsForImages(file);
+  return built.reduce((before, { additional }) => withBuiltMigrations(before, additional), spec);
 }
 
 async function readChart(folder: string): Promise<ChartFiles> {

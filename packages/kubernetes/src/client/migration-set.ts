@@ -5,8 +5,8 @@ import { OperationError, valueAt } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { parseMigrations, type MigrationSet, type SourceFile } from '@holdfast/migrator/files';
-import type { App } from '@holdfast/spec';
-import { migrationSource } from '../platform/objects/application-objects.ts';
+import { requireDatabase, type App } from '@holdfast/spec';
+import { migrationFilesOf } from '../platform/objects/migration-sources.ts';
 import type { AppObject, ConfigMap } from '../platform/observe/kinds.ts';
 import { readDefinition } from './read-definition.ts';
 import { backupPod } from './backup.ts';
@@ -20,9 +20,10 @@ const PRINT_FILES = `cd /migrations && find -L . -mindepth 1 \\( -name '.*' -o -
 export async function clusterMigrationSet(
   cluster: ClusterApp,
   target: Target,
+  database?: string,
 ): Promise<MigrationSet | undefined> {
   const { object, app } = await readDefinition(cluster);
-  const source = migrationSource(app);
+  const source = migrationFilesOf(app)[requireDatabase(app, database).name];
   if (source === undefined) return undefined;
   return 'image' in source
     ? parseMigrations(source.image, await filesInImage({ cluster, object, app, ...source }, target))

@@ -17,7 +17,7 @@ import { agentStateSchema } from '@holdfast/mariadb-ha/status';
 import { migratorUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
 import { databaseServers, namesOf, PORTS } from '../platform/objects/names.ts';
-import { MIGRATOR_KEY } from '../platform/objects/service-environment.ts';
+import { MIGRATOR_KEY } from '../platform/objects/url-keys.ts';
 import type { Deployment, Secret } from '../platform/observe/kinds.ts';
 import { readDefinition } from './read-definition.ts';
 import type { ClusterApp } from './connection.ts';

@@ -15,7 +15,7 @@ import { differences, mayShowOfSpec } from './deploy/differences.ts';
 import { releaseBefore, replacedServices, rollbackBlocker, withImages } from './deploy/releases.ts';
 import { recreateRequest } from './recreate-request.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
-import { commandSetOf, migrationCommand } from '../platform/objects/command-job.ts';
+import { clusterMigrations } from '../platform/objects/migration-sources.ts';
 import { digest } from '../platform/objects/manifest.ts';
 
 /** @param images the new images by service, or for `migrations` */
@@ -67,9 +67,8 @@ export async function rollBack(target: Target, recreates = false): Promise<Rollo
 
 /** An older image's command does not know the newer schema, and could change it back. */
 function withoutMigrationCommand(spec: AppSpec): Record<string, string> {
-  const app = appFromData(spec);
-  const command = migrationCommand(app);
-  return command === undefined ? {} : { [ANNOTATIONS.migrated]: commandSetOf(app, command) };
+  const sets = clusterMigrations(appFromData(spec)).flatMap(({ command, set }) => (command ? set : []));
+  return sets.length === 0 ? {} : { [ANNOTATIONS.migrated]: sets.join(' ') };
 }
 
 /** @param alternative what to do instead on a machine, which has no images or release history */

@@ -5,7 +5,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { NOT_RESTORED_YET } from '@holdfast/backup/status';
+import { defined } from '@holdfast/base';
 import {
+  combinedSet,
   servingOf,
   StepRefused,
   type ClusterStep,
@@ -33,10 +35,9 @@ import type { AppSessions } from './handoff/app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
 import { ClusterWrites } from './cluster-writes.ts';
-import { migrationSource, userObjectsIn, type RenderContext } from './objects/application-objects.ts';
+import { userObjectsIn, type RenderContext } from './objects/application-objects.ts';
 import { ownerOf } from './objects/manifest.ts';
-import { commandSetOf, migrationCommand } from './objects/command-job.ts';
-import { migrationSetOf } from './objects/migration-job.ts';
+import { clusterMigrations, migrationFilesOf, runsMigrationCommand } from './objects/migration-sources.ts';
 import { ANNOTATIONS, namesOf } from './objects/names.ts';
 import { isScaledByLoad } from './objects/service-objects.ts';
 import type { Images } from './objects/container-settings.ts';
@@ -116,15 +117,13 @@ export async function asStep(write: Promise<unknown>): Promise<void> {
  * Pods wait for migration files by themselves, but only the controller knows whether a migration command has finished.
  */
 function migrationsOf(app: App): Pick<ClusterResolvedApp, 'migrationSet' | 'startsAfterMigrations'> {
-  const files = migrationSource(app);
-  const command = migrationCommand(app);
   if (app.database === undefined) return {};
   // A new site may turn out to be a replica, which runs no pods.
-  const asSite = app.backup?.site && ({ startsAfterMigrations: true } as const);
-  if (files !== undefined) return { migrationSet: migrationSetOf(app, files), ...asSite };
-  return command === undefined
-    ? { ...asSite }
-    : { migrationSet: commandSetOf(app, command), startsAfterMigrations: true };
+  const waits = Boolean(app.backup?.site) || runsMigrationCommand(app);
+  return {
+    ...defined({ migrationSet: combinedSet(clusterMigrations(app)) }),
+    ...(waits && { startsAfterMigrations: true }),
+  };
 }
 
 /** The wait for the initial data is part of every first deployment, so it is no failure. */
@@ -315,7 +314,7 @@ export class ClusterPlatform {
   /** After a promotion, pods that wait for the migration files by themselves start beside the Job, which shortens the pause. */
   #startsEarly(): boolean {
     const { active, view, now } = this.#input;
-    if (active?.backup?.site === undefined || migrationCommand(active) !== undefined) return false;
+    if (active?.backup?.site === undefined || runsMigrationCommand(active)) return false;
     return observeBackup(active, view, this.#ref(), now())?.site?.role === 'primary';
   }
 
@@ -353,7 +352,7 @@ export class ClusterPlatform {
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
       isActive: memory?.data?.['inForce'] !== undefined && replicaIn(memory) === undefined,
-      activeFiles: this.#input.active && migrationSource(this.#input.active),
+      activeFiles: this.#input.active && migrationFilesOf(this.#input.active),
       controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),
       secret: (name) => view.get<Secret>('Secret', { namespace, name }) ?? userSecrets.get(name),

@@ -16,8 +16,11 @@ import { ALL_OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database/database-writes.ts';
 import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';
 import { cronJobName } from './jobs/cron-jobs.ts';
-import { migrationSource } from './objects/application-objects.ts';
-import { commandJob, migrationCommand } from './objects/command-job.ts';
+import { clusterMigrations, type ClusterMigrations } from './objects/migration-sources.ts';
+import { observeContracts } from './observe/observe-databases.ts';
+import { isContractDue } from '@holdfast/engine/platform';
+import type { App } from '@holdfast/spec';
+import { commandJob } from './objects/command-job.ts';
 import { besideVolumes } from './volumes/one-node.ts';
 import { oneNodeVolumes, storageIn } from './volumes/volume-problems.ts';
 import { imagesOf, type Images } from './objects/container-settings.ts';
@@ -71,9 +74,9 @@ export class ClusterWrites {
       case 'delete-object':
         return this.#deleteObject(step);
       case 'migrate':
-        return this.#migrate(desired, { extent: step.extent });
+        return this.#migrate(desired, step.extent);
       case 'contract':
-        return this.#migrate(active ?? desired, { extent: 'contract', contracts: step.files });
+        return this.#contract(active ?? desired);
       case 'publish-table':
         if (isReplicated(step.table)) return this.#sessions(step);
         return this.#publish(step);
@@ -151,22 +154,32 @@ export class ClusterWrites {
     await client.mergePatch(RESOURCE_TYPES.Pod, ref, patch, { subresource: 'status' });
   }
 
-  async #migrate(
-    { app }: ClusterResolvedApp,
+  async #migrate({ app }: ClusterResolvedApp, extent: JobExtent): Promise<void> {
+    for (const database of clusterMigrations(app)) await this.#createJob(app, database, { extent });
+  }
+
+  async #contract({ app }: ClusterResolvedApp): Promise<void> {
+    const { view, now } = this.#input;
+    const ref = { namespace: this.#namespace, name: app.name };
+    for (const { contract, ...database } of observeContracts(app, { view, ...ref, now: now() }))
+      if (isContractDue(contract))
+        await this.#createJob(app, database, { extent: 'contract', contracts: contract?.files ?? [] });
+  }
+
+  async #createJob(
+    app: App,
+    database: ClusterMigrations,
     what: { readonly extent: JobExtent; readonly contracts?: readonly string[] },
   ): Promise<void> {
-    const files = migrationSource(app);
-    const command = migrationCommand(app);
+    const { files, command } = database;
     const { images, client, view } = this.#input;
     const about = { app, namespace: this.#namespace, owner: ownerOf(this.#input.object) };
     const oneNode = oneNodeVolumes(app, storageIn(view, { namespace: this.#namespace, name: app.name }));
-    const byCommand = command && besideVolumes(app, oneNode, commandJob({ ...about, command, images }));
     const job =
       files === undefined
-        ? byCommand
-        : migrationJob({ ...about, files, images: imagesOf(about.app, images), ...what });
-    if (job !== undefined && this.#live(job) === undefined)
-      await client.create(withGeneration(job, this.#input.object));
+        ? besideVolumes(app, oneNode, commandJob({ ...about, command, images }))
+        : migrationJob({ ...about, database, files, images: imagesOf(about.app, images), ...what });
+    if (this.#live(job) === undefined) await client.create(withGeneration(job, this.#input.object));
   }
 
   async #publish({ table, reason }: PublishTableStep): Promise<void> {

@@ -35,6 +35,7 @@ import type { ReconcileCache } from './reconcile-cache.ts';
 import { jobReplacements, podRetries, refusedWorkloads } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
+import { hasHadAdditional } from './observe/observe-settings.ts';
 import { initialDataSteps } from './database/initial-data-hold.ts';
 
 export interface ReconcileInputs {
@@ -145,12 +146,12 @@ export async function reconcileInputs(
   const lost = lostPodSteps({ app: current, pods: view.of('Pod', known), nodes: verdicts });
   const upkeep = [
     ...lost.steps,
-    ...initialDataSteps(app, { view, object, accepted }),
+    ...initialDataSteps(app, { view, object, accepted, active }),
     ...(hasOwnDatabase(current) ? recordSteps(record) : []),
     ...growthSteps(
       current,
       storageIn(view, known),
-      Object.values(filling).map(({ size }) => size),
+      Object.values(filling).flatMap(({ size }) => size ?? []),
     ),
     ...removedPasswordSteps(view.get('Secret', { namespace, name: namesOf(name).database }), [app, active]),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
@@ -185,7 +186,9 @@ function fillingVolumes(
     name,
   }: { readonly view: ClusterView; readonly namespace: string; readonly name: string },
 ): FillingVolumes {
-  const isWatched = app?.database !== undefined && ('maxStorage' in app.database || app.notify !== undefined);
+  const isWatched =
+    app?.database !== undefined &&
+    ('maxStorage' in app.database || app.notify !== undefined || hasHadAdditional(view, { namespace, name }));
   const servers = isWatched ? databaseServers(app) : [];
   const addresses = servers.flatMap(
     ({ pod }) => view.get<Pod>('Pod', { namespace, name: pod })?.status?.podIP ?? [],

@@ -5,14 +5,15 @@ import type { App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
 import {
   foundationLayer,
-  migrationSource,
   routerLayer,
   serviceLayer,
   revisionHashes,
   type RenderContext,
 } from '../../src/platform/objects/application-objects.ts';
 import type { Manifest, DesiredObject } from '../../src/platform/objects/manifest.ts';
-import { migrationJob, migrationSetOf } from '../../src/platform/objects/migration-job.ts';
+import { combinedSet } from '@holdfast/engine/platform';
+import { clusterMigrations } from '../../src/platform/objects/migration-sources.ts';
+import { migrationJob } from '../../src/platform/objects/migration-job.ts';
 import type { ClusterResolvedApp } from '../../src/platform/objects/resolved-app.ts';
 import { routingStructure } from '../../src/platform/objects/routing-structure.ts';
 
@@ -76,13 +77,13 @@ export function surroundings(over: Partial<RenderContext> = {}): RenderContext {
 
 export function prepared(app: App, over: Partial<RenderContext> = {}): ClusterResolvedApp {
   const around = surroundings(over);
-  const files = migrationSource(app);
+  const migrationSet = combinedSet(clusterMigrations(app).filter(({ files }) => files !== undefined));
   return {
     app,
     objects: [...foundationLayer(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)],
     templates: revisionHashes(app, around),
     structure: routingStructure(app, around.namespace).generation,
-    ...(files === undefined ? {} : { migrationSet: migrationSetOf(app, files) }),
+    ...(migrationSet === undefined ? {} : { migrationSet }),
   };
 }
 
@@ -90,10 +91,10 @@ export function prepared(app: App, over: Partial<RenderContext> = {}): ClusterRe
 export function rendered(spec: object, over: Partial<RenderContext> = {}): Manifest[] {
   const app = appFromData(spec);
   const { namespace, owner, images } = surroundings(over);
-  const files = migrationSource(app);
-  const extents = files === undefined ? [] : (['everything', 'contract'] as const);
-  const jobs = extents.flatMap((extent) =>
-    files === undefined ? [] : [migrationJob({ app, files, images, namespace, owner, extent })],
+  const jobs = clusterMigrations(app).flatMap(({ files, ...database }) =>
+    (['everything', 'contract'] as const).flatMap((extent) =>
+      files === undefined ? [] : migrationJob({ app, database, files, images, namespace, owner, extent }),
+    ),
   );
   return [...prepared(app, over).objects.map(({ manifest }: DesiredObject) => manifest), ...jobs];
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { UserError } from '@holdfast/base';
 import { readIfThere, writeJson } from '@holdfast/base/files';
 import type { DatabaseClient, Target, UrlRequest } from '@holdfast/client';
-import { directAccess, userOfLogin, type SqlAccess } from '@holdfast/client/database';
+import { directAccess, loginOf, type SqlAccess } from '@holdfast/client/database';
 import { connectionUrl } from '@holdfast/mariadb';
 import { FileLeaseStore } from '@holdfast/mariadb-ha/cluster';
-import { migratorUser } from '@holdfast/mariadb/accounts';
-import { isMultiPrimary, type App, type Database } from '@holdfast/spec';
+import { isMigratorUser } from '@holdfast/mariadb/accounts';
+import { isMultiPrimary, requireDatabase, type Database } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import { externalUrl, replicaUrlsOf } from '../platform/database/external-database.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
@@ -34,10 +34,11 @@ export function machineDatabase(
     access: (request = {}) => accessOf(request, state, target),
     relay: async (request) =>
       (await import('./database-tunnel.ts')).machineRelay(() => urlOf(request, state, target)),
-    async migrationFiles() {
+    async migrationFiles(database) {
       const { app, folder } = await loadApp(target.app, target.cwd);
-      if (app.migrations === undefined || app.migrations.run !== undefined) return undefined;
-      return (await import('../lazy/read-migrations.ts')).readMigrations(join(folder, app.migrations.path));
+      const { migrations } = requireDatabase(app, database);
+      if (migrations === undefined || migrations.run !== undefined) return undefined;
+      return (await import('../lazy/read-migrations.ts')).readMigrations(join(folder, migrations.path));
     },
     rerunMigrations,
     holdMigrationCommand: () => endInitialDataHold(state),
@@ -50,7 +51,7 @@ export function machineDatabase(
 }
 
 async function accessOf(
-  { read = false }: UrlRequest,
+  { read = false, database: name }: UrlRequest,
   state: StateFolder,
   target: Target,
 ): Promise<SqlAccess> {
@@ -59,44 +60,43 @@ async function accessOf(
   if (database === undefined) throw new UserError('the application has no database');
   if (database.topology !== 'external') {
     await checkStateFolder(state);
-    return directAccess(app, await urlOf({ read, login: 'migrator' }, state, target), target);
+    return directAccess(app, await urlOf({ read, login: 'migrator', database: name }, state, target), target);
   }
   const context = { state, folder, shell: target.env };
-  const [replica] = read ? await replicaUrlsOf(database, context) : [];
-  return directAccess(app, replica ?? (await externalUrl(database, context)), target);
+  const chosen = requireDatabase(app, name);
+  // The replicas' URLs name the main database.
+  const [replica] = read && chosen.isMain ? await replicaUrlsOf(database, context) : [];
+  return directAccess(app, replica ?? (await externalUrl(chosen, context)), target);
 }
 
-async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Target): Promise<string> {
+async function urlOf(request: UrlRequest, state: StateFolder, target: Target): Promise<string> {
   const { app } = await loadApp(target.app, target.cwd);
   const { database } = app;
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   const endpoint = await databaseEndpoint(state);
   const { host, port, sessionPort } = endpoint;
-  const account = login === undefined ? { user: '', password: '' } : await accountOf(state, app, login);
+  const { read, login } = request;
+  const { user, database: name } = loginOf(app, request);
+  const account = { user, password: login === undefined ? '' : await passwordOf(state, user, login) };
   // The proxy's record keeps its read port in the field for a process's second port.
   return connectionUrl({
     ...account,
     host,
     port: read === true ? (sessionPort ?? port) : writePort(endpoint, database, account.user),
-    database: database.name,
+    database: name,
   });
 }
 
-async function accountOf(
-  state: StateFolder,
-  app: App,
-  name: string,
-): Promise<{ user: string; password: string }> {
-  const user = userOfLogin(app, name);
+async function passwordOf(state: StateFolder, user: string, name: string): Promise<string> {
   const password = await storedPassword(state, user);
-  if (password !== undefined) return { user, password };
+  if (password !== undefined) return password;
   throw new UserError(`the account ${name} does not exist yet. Apply the file: holdfast up`);
 }
 
 /** Returns the port on which an account writes. The migrator's connections never spread over several servers. */
 export function writePort({ port, primaryPort }: ProcessRecord, database: Database, user: string): number {
-  return user === migratorUser && isMultiPrimary(database) ? (primaryPort ?? port) : port;
+  return isMigratorUser(user) && isMultiPrimary(database) ? (primaryPort ?? port) : port;
 }
 
 export function storedPassword(state: StateFolder, user: string): Promise<string | undefined> {

@@ -1,8 +1,8 @@
 /** Finds the database of an application on this machine, for tools that connect to it directly. */
-import { UserError, type Environment } from '@holdfast/base';
+import type { Environment } from '@holdfast/base';
 import { connectionUrl } from '@holdfast/mariadb';
-import { serviceUser } from '@holdfast/mariadb/accounts';
-import { servicesWithAccount, type App } from '@holdfast/spec';
+import { migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
+import { databaseNamesOf, requireDatabase, servicesWithAccount, type App } from '@holdfast/spec';
 import { externalUrl } from '../platform/database/external-database.ts';
 import { checkStateFolder } from '../platform/state/open-state-folder.ts';
 import { stateFolder } from '../platform/state/state-folder.ts';
@@ -17,18 +17,25 @@ export interface LocalDatabase {
 }
 
 /**
- * @param user the account to use if Holdfast runs the server
+ * @param user the account to use if Holdfast runs the server, by default the database's migrator
+ * @param name by default the main database
  * @throws UserError when the application has no database, or it is not running
  */
 export async function localDatabase(
   app: App,
   folder: string,
-  { user, shell }: { readonly user: string; readonly shell: Environment },
+  {
+    user: given,
+    name,
+    shell,
+  }: { readonly user?: string | undefined; readonly name?: string | undefined; readonly shell: Environment },
 ): Promise<LocalDatabase> {
   const { database } = app;
+  const chosen = requireDatabase(app, name);
   const state = stateFolder(folder);
-  if (database === undefined) throw new UserError('the application has no database');
-  if (database.topology === 'external') return { url: await externalUrl(database, { state, folder, shell }) };
+  if (database === undefined || database.topology === 'external')
+    return { url: await externalUrl(chosen, { state, folder, shell }) };
+  const user = given ?? migratorOf(chosen.name, database.name);
   await checkStateFolder(state);
   const password = await storedPassword(state, user);
   if (password === undefined) throw await notRunning({ state });
@@ -36,7 +43,9 @@ export async function localDatabase(
   const host = endpoint.host;
   const port = writePort(endpoint, database, user);
   return {
-    url: connectionUrl({ user, password, host, port, database: database.name }),
-    accounts: servicesWithAccount(app).map(({ name }) => serviceUser(name)),
+    url: connectionUrl({ user, password, host, port, database: chosen.name }),
+    accounts: servicesWithAccount(app)
+      .filter((service) => databaseNamesOf(app, service).includes(chosen.name))
+      .map((service) => serviceUser(service.name)),
   };
 }

@@ -5,8 +5,7 @@ import { constants } from 'node:os';
 import { messageOf, type Environment } from '@holdfast/base';
 import type { OneOffCommand, Target } from '@holdfast/client';
 import { requireService } from '@holdfast/engine/status';
-import { migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
-import { hasDatabaseAccount } from '@holdfast/spec';
+import { accountOf, databaseNamesOf, hasDatabaseAccount, otherUrlVariables } from '@holdfast/spec';
 import { loadApp } from '@holdfast/spec/parse';
 import { runningEndpoints } from '../platform/instances/running-endpoints.ts';
 import { serviceEnvironment, withTemplates } from '../platform/instances/service-environment.ts';
@@ -53,10 +52,16 @@ async function commandEnvironment(
   await checkStateFolder(state);
   await warnOfOtherController(state, target);
   const shell = target.env;
-  const user = migrator === true || service.changesSchema === true ? migratorUser : serviceUser(name);
+  const user = accountOf(app, migrator === true ? { ...service, changesSchema: true } : service);
   const logsIn = app.database !== undefined && (migrator === true || hasDatabaseAccount(service));
-  const database = logsIn ? await localDatabase(app, folder, { user, shell }) : undefined;
-  const endpoints = await runningEndpoints(app, state, database?.url);
+  const urlOf = async (database: string): Promise<string> =>
+    (await localDatabase(app, folder, { user, name: database, shell })).url;
+  const databaseUrl = logsIn ? await urlOf(databaseNamesOf(app, service)[0]) : undefined;
+  const others = otherUrlVariables(service).map(
+    async ([variable, database]) => [variable, await urlOf(database)] as const,
+  );
+  const otherUrls = Object.fromEntries(await Promise.all(others));
+  const endpoints = { ...(await runningEndpoints(app, state, databaseUrl)), otherUrls };
   const { all } = await serviceEnvironment(app, service, endpoints, { folder, state, shell });
   return {
     state,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { createLogger, textIn, type DaemonContext } from '@holdfast/base';
 import { listenOnSocket, serve } from '@holdfast/base/calls';
-import { parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/accounts';
+import { applicationAccounts, parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/accounts';
 import type { Account } from '@holdfast/mariadb/accounts';
 import { passwordHashes, Routes, SqlProxy, type PasswordHashes } from '@holdfast/sql-proxy';
 import { remoteUpdates, singleServerFeed, type AgentAddress, type Role } from '@holdfast/sql-proxy/agent';
@@ -104,8 +104,9 @@ function accountsIn({ database, accountsFolder }: ProxyStart): () => Application
   const read = (): ApplicationAccounts => {
     const changed = statSync(accountsFolder).mtimeMs;
     if (last?.changed === changed && clock() - last.at < ACCOUNTS_MAX_AGE) return last.accounts;
-    const { migrator, services } = parseAccounts(database, readAccountFiles(accountsFolder));
-    const hashes = [migrator, ...services].map(
+    const all = parseAccounts(database, readAccountFiles(accountsFolder));
+    const { migrator } = all;
+    const hashes = applicationAccounts(all).map(
       ({ user, password, also = [] }) => [user, [password, ...also].map(passwordHashes)] as const,
     );
     last = { accounts: { migrator, hashes: new Map(hashes) }, changed, at: clock() };

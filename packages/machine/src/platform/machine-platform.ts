@@ -12,13 +12,14 @@ import {
   type Observation,
   type Platform,
   type VersionProbes,
+  hasOtherVersion,
 } from '@holdfast/engine/platform';
 import { isReplicated } from '@holdfast/router/handoff';
 import type { OwnerTable, TableChange } from '@holdfast/router/tables';
 import { hasSqlProxy, servicesWithAccount, type App, type SecretSource } from '@holdfast/spec';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { startLogRotation } from './processes/log-file.ts';
-import { MachineDatabase } from './database/machine-database.ts';
+import { MachineDatabase, type DatabaseUsers } from './database/machine-database.ts';
 import { MachineBackup } from './backup/machine-backup.ts';
 import { MachineJobs } from './jobs/machine-jobs.ts';
 import { MachineLedger } from './ledger/machine-ledger.ts';
@@ -45,6 +46,7 @@ import { resolveSource } from './instances/environment.ts';
 import {
   beginInitialDataHold,
   endInitialDataHold,
+  holdAddedDatabase,
   observeInitialDataHold,
 } from './database/initial-data-hold.ts';
 
@@ -208,9 +210,9 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
         backup: await this.#backup.observe(desired.backup),
         stopped: await this.#backup.stoppedServices(desired.backup),
       }),
-      database: await this.#database.observe(desired.database),
+      database: await this.#database.observe(desired.database, databaseUsers(desired, current, instances)),
       migrations:
-        observeInitialDataHold(desired.app, this.#context.state) ?? this.#migrations.observe(desired),
+        observeInitialDataHold(desired.app, this.#context.state) ?? this.#migrations.observe(desired, active),
       router,
       cpus: availableParallelism(),
       handOvers: handoffs,
@@ -232,7 +234,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
         await beginInitialDataHold(desired.app, this.#context.state);
         return this.#database.start(step.id);
       case 'apply-settings':
-        return this.#database.applySettings(desired.database);
+        return this.#applySettings(desired, active);
       case 'hold-events':
         return this.#database.holdEvents(step.hold);
       case 'migrate':
@@ -380,6 +382,14 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     }
   }
 
+  async #applySettings(desired: MachineResolvedApp, active: MachineResolvedApp | undefined): Promise<void> {
+    const published = await this.#database.publishedSettings();
+    if (active !== undefined && published !== undefined)
+      await holdAddedDatabase(desired.app, published, this.#context.state);
+    const users = databaseUsers(desired, active ?? desired, this.#observed?.instances ?? []);
+    return this.#database.applySettings(desired.database, users);
+  }
+
   /** A service that has given up its database account loses it when its new version starts. */
   async #revokeAccount(service: string, apps: readonly App[]): Promise<void> {
     const hasAccount = apps.flatMap(servicesWithAccount).some(({ name }) => name === service);
@@ -425,4 +435,18 @@ function activeServices(
     isProxied: hasSqlProxy(app, service),
     oldHealth: accepted?.app.services.find(({ name }) => name === service.name)?.health,
   }));
+}
+
+function databaseUsers(
+  { app, templates }: MachineResolvedApp,
+  active: MachineResolvedApp,
+  instances: Observation['instances'],
+): DatabaseUsers {
+  const running = instances
+    .filter(({ state }) => state !== 'dead')
+    .map((one) => [one.service, one.template] as const);
+  return {
+    app,
+    hasOtherVersion: hasOtherVersion(templates, [...Object.entries(active.templates), ...running]),
+  };
 }

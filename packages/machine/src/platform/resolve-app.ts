@@ -4,25 +4,39 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { defined, shortDigest, UserError } from '@holdfast/base';
 import { ownBuild, requireProgram } from '@holdfast/base/processes';
-import { machineRevisionHash, type ActiveAppState, type ResolvedApp } from '@holdfast/engine/platform';
+import {
+  combinedContract,
+  combinedSet,
+  contractOf,
+  machineRevisionHash,
+  type ActiveAppState,
+  type ResolvedApp,
+} from '@holdfast/engine/platform';
 import { FileLeaseStore, historyFile, NO_LEASE, topologyOf } from '@holdfast/mariadb-ha/cluster';
 import { serverPaths, storedTables } from '@holdfast/mariadb-ha/server';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { changeRefusal } from '@holdfast/mariadb/tables';
-import { lastContract, readMigrations, type MigrationSet } from '@holdfast/migrator/files';
-import { listeningServices, notifyUrl, tlsSecrets, type App } from '@holdfast/spec';
+import {
+  databaseNamesOf,
+  databasesOf,
+  listeningServices,
+  mainDatabaseName,
+  notifyUrl,
+  tlsSecrets,
+  type App,
+  type Service,
+} from '@holdfast/spec';
 import { withPageText } from '@holdfast/spec/parse';
 import { refuseEmptyStart, resolveBackup, type ResolvedBackup } from './backup/resolve-backup.ts';
 import type { ResolvedDatabase } from './database/machine-database.ts';
 import { machinePreflight } from './database/machine-preflight.ts';
 import { memberFolder } from './database/member-processes.ts';
-import { migrationCommand, type MigrationCommand } from './database/migration-command.ts';
+import { lastContracts, resolveMigrations, type ResolvedMigrations } from './database/resolve-migrations.ts';
 import { resolveDatabase } from './database/resolve-database.ts';
 import { resolveSource, type MachineContext } from './instances/environment.ts';
-import { serviceEnvironment } from './instances/service-environment.ts';
+import { serviceEnvironment, type Endpoints } from './instances/service-environment.ts';
 import { workingFolder } from './instances/working-folder.ts';
 import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
 import type { SavedPorts } from './ports/saved-ports.ts';
@@ -37,24 +51,15 @@ export interface MachineResolvedApp extends ResolvedApp {
   readonly database: ResolvedDatabase;
   /** The environment of each service's instances, without the variables that differ between instances. */
   readonly environments: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  readonly migrations?: MigrationSource;
+  readonly migrations: readonly ResolvedMigrations[];
   readonly ledger?: ResolvedLedger;
   readonly backup?: ResolvedBackup;
-  /** The command that runs instead of migration files. */
-  readonly migrationCommand?: MigrationCommand;
   readonly listeners: readonly Listener[];
   readonly routerPort: number;
   /** The router's HTTPS port, if HTTPS is on. */
   readonly tlsPort?: number;
   /** The thumbprint of the ACME account, if the router has one. */
   readonly acmeThumbprint?: string;
-}
-
-interface MigrationSource {
-  readonly set: MigrationSet;
-  readonly url: string;
-  /** The URLs of the replicas whose lag a backfill must watch. */
-  readonly replicas: readonly string[];
 }
 
 export interface ResolveAppInput {
@@ -79,45 +84,40 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
   requireProgram('haproxy', context.shell['PATH'] ?? '');
   const routerPorts = await resolveRouterPorts(preparation);
   const backup = await resolveBackup(app, context);
-  const {
-    database,
-    urls,
-    readUrls = {},
-    migratorUrl,
-    migratorReadUrl,
-    replicas = [],
-    sqlProxy,
-  } = await resolveDatabase({ ...preparation, searchPath, isArchived: backup !== undefined });
+  const forServices = await resolveDatabase({ ...preparation, searchPath, isArchived: backup !== undefined });
+  const { database, sqlProxy } = forServices;
   if (preparation.standing === undefined) {
     await refuseEmptyStart(backup, context.state);
     await machinePreflight(app, context.state, searchPath);
     await requireSafeTables(app, context);
     await requireNotifyUrls(app, context);
   }
-  const ledger = await resolveLedger(preparation, migratorUrl);
+  const ledger = await resolveLedger(preparation, forServices.migratorUrl(mainDatabaseName(app)));
   const listeners = await resolveListeners(app, preparation.ports, preparation.table);
   const servicePorts = Object.fromEntries(listeners.map(({ name, port }) => [name, port]));
   const common = { routerPort: routerPorts.routerPort, ledgerUrls: ledger?.urls, servicePorts };
+  const endpointsOf = (service: Service): Endpoints => ({
+    ...common,
+    sqlProxy,
+    ...forServices.urlsOf(service),
+  });
   const resolved = await Promise.all(
-    app.services.map(async (service) => {
-      const endpoints = {
-        ...common,
-        sqlProxy,
-        databaseUrl: urls[service.name],
-        readUrl: readUrls[service.name],
-      };
-      return { service, ...(await serviceEnvironment(app, service, endpoints, context)) };
-    }),
+    app.services.map(async (service) => ({
+      service,
+      ...(await serviceEnvironment(app, service, endpointsOf(service), context)),
+    })),
   );
   const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
-  const migrations = await resolveMigrations(preparation, migratorUrl, replicas);
-  const asMigrator = { ...common, sqlProxy, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
-  const command = await migrationCommand(app, asMigrator, context);
-  const migrationSet = migrations?.set.id ?? command?.id;
-  const contract = contractOf(preparation, migrations);
+  const { standing } = preparation;
+  const applied = standing && (standing.prepared?.migrations ?? []);
+  const migrations = await resolveMigrations({ app, context, database: forServices, endpointsOf, applied });
+  const contract = standing ? standing.contract : lastContracts(migrations);
   const templates = resolved.map(({ service, significant }) => [
     service.name,
-    machineRevisionHash(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
+    machineRevisionHash(service, significant, {
+      restarts: restarts[service.name] ?? 0,
+      contract: ownContracts(app, service, contract),
+    }),
   ]);
   // Certificates are only validated here. They can be renewed, so the router reads them when it needs them.
   const router = { ...routerPorts, ...(await resolveCertificates(context.state, app)) };
@@ -130,7 +130,8 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     ...router,
     templates: Object.fromEntries(templates),
     structure: structureOf(app, router),
-    ...defined({ migrations, migrationCommand: command, migrationSet, contract, ledger, backup }),
+    migrations,
+    ...defined({ migrationSet: combinedSet(migrations), contract, ledger, backup }),
   };
 }
 
@@ -165,25 +166,10 @@ function requireWorkingFolders({ services }: App, folder: string): void {
     );
 }
 
-function contractOf(
-  { standing }: ResolveAppInput,
-  migrations: MachineResolvedApp['migrations'],
-): string | undefined {
-  return standing ? standing.contract : lastContract(migrations?.set.files ?? [])?.version;
-}
-
-/**
- * The active application keeps the files that were applied, or has none if they are unknown. The folder may hold other
- * files by now.
- */
-async function resolveMigrations(
-  { app, context, standing }: ResolveAppInput,
-  url: string | undefined,
-  replicas: readonly string[],
-): Promise<MachineResolvedApp['migrations']> {
-  if (standing !== undefined) return standing.prepared?.migrations;
-  if (app.migrations === undefined || app.migrations.run !== undefined || url === undefined) return undefined;
-  return { set: await readMigrations(join(context.folder, app.migrations.path)), url, replicas };
+/** A contract in another service's database replaces no instance of this one. */
+function ownContracts(app: App, service: Service, contract: string | undefined): string | undefined {
+  const own = databasesOf(app).filter(({ name }) => databaseNamesOf(app, service).includes(name));
+  return combinedContract(own.map((database) => ({ ...database, version: contractOf(contract, database) })));
 }
 
 /** Returns the router's HTTP and HTTPS ports. A running router keeps its automatically chosen ports. */

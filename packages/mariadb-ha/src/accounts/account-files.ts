@@ -10,6 +10,7 @@ import { isTemporaryFile } from '@holdfast/base/files';
 import {
   adminUser,
   isDeclaredUser,
+  isMigratorUser,
   migratorUser,
   serviceUser,
   type Account,
@@ -41,6 +42,7 @@ export function parseAccounts(database: string, files: AccountFiles): DatabaseAc
     database,
     admin: account(adminUser),
     migrator: account(migratorUser),
+    ...(users.some(isOtherMigrator) && { otherMigrators: users.filter(isOtherMigrator).map(account) }),
     services: users.filter((user) => user.startsWith(serviceUser(''))).map(account),
     ...(users.some(isDeclaredUser) && { declared: users.filter(isDeclaredUser).map(account) }),
     ...(files[heartbeatUser] === undefined
@@ -54,13 +56,17 @@ export function parseAccounts(database: string, files: AccountFiles): DatabaseAc
   };
 }
 
+function isOtherMigrator(user: string): boolean {
+  return isMigratorUser(user) && user !== migratorUser;
+}
+
 function rotatingPasswords(user: string, files: AccountFiles): Pick<Account, 'also'> {
   const others = [NEXT_PREFIX, PREVIOUS_PREFIX].flatMap((prefix) => files[prefix + user] ?? []);
   const also = others.filter((password) => password !== files[user]);
   return also.length === 0 ? {} : { also };
 }
 
-/** Returns the same accounts with their current passwords, and the declared ones, from the files. */
+/** Returns the same accounts with their current passwords, and the declared ones and the other migrators, from the files. */
 export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountFiles): DatabaseAccounts {
   const now = (account: Account): Account => ({
     user: account.user,
@@ -68,15 +74,19 @@ export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountF
     ...rotatingPasswords(account.user, files),
   });
   const { admin, migrator, services } = accounts;
-  const declared = accountFileNames(files)
-    .filter(isDeclaredUser)
-    .map((user) => now({ user, password: '' }));
+  const found = (isOfKind: (user: string) => boolean): Account[] =>
+    accountFileNames(files)
+      .filter(isOfKind)
+      .map((user) => now({ user, password: '' }));
+  const declared = found(isDeclaredUser);
+  const otherMigrators = found(isOtherMigrator);
   return {
     ...accounts,
     admin: now(admin),
     migrator: now(migrator),
     services: services.map(now),
     ...(declared.length > 0 && { declared }),
+    ...(otherMigrators.length > 0 && { otherMigrators }),
   };
 }
 
@@ -84,12 +94,13 @@ export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountF
 export function filesOf({
   admin,
   migrator,
+  otherMigrators = [],
   services,
   declared = [],
   members,
 }: DatabaseAccounts): AccountFiles {
   const others = members === undefined ? [] : [...members.replicas, members.heartbeat];
-  const all = [admin, migrator, ...services, ...declared, ...others];
+  const all = [admin, migrator, ...otherMigrators, ...services, ...declared, ...others];
   return Object.fromEntries(
     all.flatMap(({ user, password, also = [] }) => [
       [user, password],
@@ -101,7 +112,8 @@ export function filesOf({
 /** Returns the sorted names of the files that are accounts. */
 export function accountFileNames(files: AccountFiles): string[] {
   const isAccount = (name: string): boolean =>
-    [adminUser, migratorUser, heartbeatUser].includes(name) ||
+    [adminUser, heartbeatUser].includes(name) ||
+    isMigratorUser(name) ||
     name.startsWith(serviceUser('')) ||
     isDeclaredUser(name) ||
     name.startsWith(replicaUser(''));

@@ -3,8 +3,13 @@
  * `max_connections`, so no leak keeps out Holdfast's own work or another service. Pure.
  */
 import * as z from 'zod';
-import { declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
-import { settingNumber, type DatabaseSettings, type LimitOptions } from '@holdfast/mariadb/options';
+import { declaredUser, migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
+import {
+  settingNumber,
+  type DatabaseAccess,
+  type DatabaseSettings,
+  type LimitOptions,
+} from '@holdfast/mariadb/options';
 import type { AccountLimit, DatabaseAccounts } from './database-accounts.ts';
 import { MAX_CONNECTIONS, POLICY_KEY } from '../settings/default-settings.ts';
 import { dynamicSettings } from '../settings/restart-settings.ts';
@@ -26,6 +31,12 @@ const policySchema = z.object({
   migrators: z.array(z.string()).optional(),
   /** The declared accounts with their statement time limits, in ms. */
   timeLimits: z.record(z.string(), z.number()).optional(),
+  access: z
+    .object({
+      additional: z.array(z.string()).readonly(),
+      byUser: z.record(z.string(), z.array(z.string()).readonly()),
+    })
+    .optional(),
 });
 
 type Policy = z.infer<typeof policySchema>;
@@ -38,6 +49,7 @@ export interface ServerLimits {
 
 /** Returns what is published to the running servers: the dynamic settings, and the policy as one more entry. */
 export function settingsWithPolicy({
+  access,
   services,
   accounts = [],
   settings: all,
@@ -55,14 +67,24 @@ export function settingsWithPolicy({
     }),
     ...(migrators.length > 0 && { migrators: migrators.toSorted() }),
     ...(timeLimits.length > 0 && { timeLimits: Object.fromEntries(timeLimits) }),
+    ...(access && { access }),
   };
   const settings = dynamicSettings(all);
   return Object.keys(policy).length === 0 ? settings : { ...settings, [POLICY_KEY]: JSON.stringify(policy) };
 }
 
+/** Returns who reaches which database according to the published settings. */
+export function accessIn(settings: DatabaseSettings = {}): DatabaseAccess | undefined {
+  return policyIn(settings).access;
+}
+
+function policyIn(settings: DatabaseSettings): Policy {
+  return policySchema.parse(JSON.parse(settings[POLICY_KEY] ?? '{}'));
+}
+
 /** @param settings the published ones */
 export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSettings = {}): ServerLimits {
-  const policy = policySchema.parse(JSON.parse(settings[POLICY_KEY] ?? '{}'));
+  const policy = policyIn(settings);
   const { migrators = [], timeLimits = {} } = policy;
   const services = accounts.services.map(({ user }) => user);
   const demandOf = (users: readonly string[]): number =>
@@ -80,7 +102,11 @@ export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSetti
   const ofServices = available - each * declared.length;
   const shareOf = (users: readonly string[]): number =>
     Math.max(1, Math.floor((ofServices * demandOf(users)) / demandOf(services)));
-  const asMigrator = services.filter((user) => migrators.includes(user));
+  const { database: main } = accounts;
+  const byMigrator = Map.groupBy(
+    services.filter((user) => migrators.includes(user)),
+    (user) => migratorOf(policy.access?.byUser[user]?.[0] ?? main, main),
+  );
   const limits: [string, AccountLimit][] = [
     ...services.map((user): [string, AccountLimit] => [
       user,
@@ -92,10 +118,9 @@ export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSetti
     ]),
   ];
   // These services share their account with migrations, the ledger and shells. The rest of the reserve stays the administrator's.
-  if (asMigrator.length > 0)
-    limits.push([
-      migratorUser,
-      { connections: shareOf(asMigrator) + Math.floor(reserved / 2), services: asMigrator },
-    ]);
+  for (const [migrator, users] of byMigrator) {
+    const connections = shareOf(users) + Math.max(1, Math.floor(reserved / 2 / byMigrator.size));
+    limits.push([migrator, { connections, services: users }]);
+  }
   return { maxConnections, limits: Object.fromEntries(limits) };
 }

@@ -5,12 +5,14 @@
  */
 
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import {
   DECLARED_PREFIXES,
   DRILL_SCHEMA,
   grantedDatabase,
+  grantPattern,
   importSchemas,
-  isDeclaredUser,
+  migratorUser,
   serviceUser,
   type Account,
 } from '@holdfast/mariadb/accounts';
@@ -53,18 +55,32 @@ export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = lo
  */
 export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
   const statements = allAccounts(accounts, hosts, (grant) => {
-    const isService = grant.user.startsWith(serviceUser(''));
-    if (!isService && !isDeclaredUser(grant.user)) return makeAccount(grant);
-    const privileges = isService
-      ? [`${serviceReadPrivileges} ON ${grantedDatabase(accounts.database)}`]
-      : grant.privileges;
-    return namesOf(grant).flatMap((name) => [
-      `CREATE USER IF NOT EXISTS ${name} ${identified(grant)}`,
-      `ALTER USER ${name} ${identified(grant)}`,
-      ...privileges.map((one) => `GRANT ${one} TO ${name}`),
-    ]);
+    if (grant.schemas === undefined) return makeAccount(grant);
+    return [
+      ...namesOf(grant).flatMap((name) => [
+        `CREATE USER IF NOT EXISTS ${name} ${identified(grant)}`,
+        `ALTER USER ${name} ${identified(grant)}`,
+      ]),
+      ...changeSchemas(grant),
+    ];
   });
   return [...statements, disconnectDeclaredExcept(declaredIn(accounts))];
+}
+
+/**
+ * Gives an existing account its databases, and takes away any others. It grants a service no writes, which are left to
+ * `SYNC_TABLE_PRIVILEGES`. That also reloads the privileges.
+ */
+function changeSchemas(grant: AccountGrant): string[] {
+  const { user, schemas = [] } = grant;
+  const privileges = user.startsWith(serviceUser(''))
+    ? schemas.map((schema) => `${serviceReadPrivileges} ON ${grantedDatabase(schema)}`)
+    : grant.privileges;
+  const kept = ["''", ...schemas.map((schema) => hexText(grantPattern(schema)))];
+  return [
+    ...namesOf(grant).flatMap((name) => privileges.map((one) => `GRANT ${one} TO ${name}`)),
+    `DELETE FROM mysql.db WHERE User = ${hexText(user)} AND Db NOT IN (${kept.join(', ')})`,
+  ];
 }
 
 function allAccounts(
@@ -95,20 +111,24 @@ export function accountsChangeSql(
   hosts: AccountHosts = localHosts,
 ): string[] {
   const present = grants(before, hosts);
-  const logins = new Map(present.map((grant) => [grant.user, identified(grant)]));
+  const byUser = new Map(present.map((grant) => [grant.user, grant]));
   const desired = grants(after, hosts).toReversed();
   const gone = present.filter(({ user }) => desired.every((grant) => grant.user !== user));
   const changes = desired.flatMap((grant) => {
-    const login = logins.get(grant.user);
-    if (login === identified(grant)) return [];
-    if (login === undefined) return makeAccount(grant);
-    return namesOf(grant).map((name) => `ALTER USER ${name} ${identified(grant)}`);
+    const old = byUser.get(grant.user);
+    if (old === undefined) return makeAccount(grant);
+    const hasNewLogin = identified(old) !== identified(grant);
+    return [
+      ...(isDeepStrictEqual(old.schemas, grant.schemas) ? [] : changeSchemas(grant)),
+      ...(hasNewLogin ? namesOf(grant).map((name) => `ALTER USER ${name} ${identified(grant)}`) : []),
+    ];
   });
   const drops = gone.flatMap((grant) => namesOf(grant).map((name) => `DROP USER IF EXISTS ${name}`));
   const passwordsOf = (one?: Account): string[] => (one ? [one.password, ...(one.also ?? [])] : []);
   const revoked = declaredIn(before).filter((one) => {
     const valid = passwordsOf(declaredIn(after).find(({ user }) => user === one.user));
-    return passwordsOf(one).some((password) => !valid.includes(password));
+    const hasLostDatabase = reachedBy(one, before).some((name) => !reachedBy(one, after).includes(name));
+    return hasLostDatabase || passwordsOf(one).some((password) => !valid.includes(password));
   });
   const kept = declaredIn(after).filter(({ user }) => revoked.every((one) => one.user !== user));
   return [...drops, ...changes, ...(revoked.length === 0 ? [] : [disconnectDeclaredExcept(kept)])];
@@ -116,6 +136,15 @@ export function accountsChangeSql(
 
 function declaredIn({ declared = [], limits = {} }: DatabaseAccounts): Account[] {
   return declared.filter(({ user }) => user in limits);
+}
+
+/** Returns the migrators that a server has, beginning with the main database's. */
+export function migratorsIn({ migrator, otherMigrators = [], access }: DatabaseAccounts): Account[] {
+  return [migrator, ...otherMigrators.filter(({ user }) => access?.byUser[user] !== undefined)];
+}
+
+function reachedBy({ user }: Account, { database, access }: DatabaseAccounts): readonly string[] {
+  return access === undefined ? [database] : (access.byUser[user] ?? []);
 }
 
 /** A connection outlives its account and its password. The handler ignores one that has just closed by itself. */
@@ -142,14 +171,21 @@ interface AccountGrant extends Account {
   readonly needsCertificate?: boolean;
   readonly limit?: AccountLimit | undefined;
   readonly privileges: readonly string[];
+  /** The databases that the privileges are on. It is unset for the accounts that only Holdfast's servers use. */
+  readonly schemas?: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
 }
 
 /** Lists all accounts with their privileges, starting with the administrator. */
 function grants(accounts: DatabaseAccounts, hosts: AccountHosts): AccountGrant[] {
-  const { database, admin, migrator, services, members, limits } = accounts;
-  const account = (login: Account, privileges: string, schemas = [database]): AccountGrant => ({
+  const { admin, services, members, limits } = accounts;
+  const account = (
+    login: Account,
+    privileges: string,
+    schemas = reachedBy(login, accounts),
+  ): AccountGrant => ({
+    schemas,
     ...login,
     limit: limits?.[login.user],
     privileges: schemas.map((schema) => `${privileges} ON ${grantedDatabase(schema)}`),
@@ -158,13 +194,19 @@ function grants(accounts: DatabaseAccounts, hosts: AccountHosts): AccountGrant[]
   });
   return [
     { ...admin, privileges: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: localHosts },
-    account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA, ...Object.values(importSchemas(database))]),
+    ...migratorsIn(accounts).map((one) => account(one, 'ALL PRIVILEGES', migratorSchemas(one, accounts))),
     ...services.map((service) => account(service, servicePrivileges)),
     ...declaredIn(accounts).map((one) =>
       account(one, one.user.startsWith(DECLARED_PREFIXES.write) ? writerPrivileges : readerPrivileges),
     ),
     ...(members === undefined ? [] : memberGrants(members, hosts)),
   ];
+}
+
+function migratorSchemas(migrator: Account, accounts: DatabaseAccounts): string[] {
+  const [own = accounts.database, ...others] = reachedBy(migrator, accounts);
+  const forDrills = migrator.user === migratorUser ? [DRILL_SCHEMA] : [];
+  return [own, ...others, ...forDrills, ...Object.values(importSchemas(own))];
 }
 
 function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): AccountGrant[] {
@@ -213,7 +255,8 @@ function unwanted(accounts: DatabaseAccounts, hosts: AccountHosts): string {
     (grant) => `(User = ${hexText(grant.user)} AND Host NOT IN (${grant.hosts.map(hexText).join(', ')}))`,
   );
   const secret = "IFNULL(JSON_VALUE(Priv, '$.authentication_string'), '')";
-  const isOld = `User RLIKE '^${serviceUser('')}|${DECLARED_PATTERN}' AND User NOT IN (${userList([...accounts.services, ...declaredIn(accounts)])})`;
+  const kept = [...accounts.services, ...declaredIn(accounts), ...migratorsIn(accounts)];
+  const isOld = `User RLIKE '^${serviceUser('')}|^${migratorUser}-|${DECLARED_PATTERN}' AND User NOT IN (${userList(kept)})`;
   const hasNoPassword = `User = '' OR (User = 'root' AND ${secret} IN ('', 'invalid'))`;
   return `${hasNoPassword} OR (${isOld}) OR ${elsewhere.join(' OR ')}`;
 }

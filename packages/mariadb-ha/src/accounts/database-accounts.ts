@@ -1,5 +1,6 @@
 /** The accounts that a managed server has. Pure. */
 import type { Account } from '@holdfast/mariadb/accounts';
+import type { DatabaseAccess } from '@holdfast/mariadb/options';
 
 /** Returns a view of an account that always has its current password. */
 export function liveAccount(account: () => Account): Account {
@@ -23,12 +24,16 @@ export interface AccountLimit {
 }
 
 export interface DatabaseAccounts {
-  /** The application's database, created when it is missing. */
+  /** The main database, created when it is missing. */
   readonly database: string;
   /** The account that Holdfast itself uses. It has all privileges. */
   readonly admin: Account;
-  /** Has all privileges on the application's database and on the schemas of drills and imports, without GRANT OPTION. */
+  /** Has all privileges on the main database and on the schemas of drills and imports, without GRANT OPTION. */
   readonly migrator: Account;
+  /** The same for each additional database. A server has only those that `access` names. */
+  readonly otherMigrators?: readonly Account[];
+  /** From the published settings, like `limits`. */
+  readonly access?: DatabaseAccess;
   /**
    * One account per service. It may read and write rows and call routines, but not change the schema. See
    * table-privileges.ts.
@@ -40,6 +45,20 @@ export interface DatabaseAccounts {
   readonly limits?: Readonly<Record<string, AccountLimit>>;
   /** The accounts that members use among themselves. Only a database with several servers has them. */
   readonly members?: MemberAccounts;
+}
+
+/** Returns the names of the databases that the file has, beginning with the main one. */
+export function databasesOf({ database, access }: DatabaseAccounts): string[] {
+  return [database, ...(access?.additional ?? [])];
+}
+
+/** Returns the accounts with which services may log in. */
+export function applicationAccounts({
+  migrator,
+  otherMigrators = [],
+  services,
+}: DatabaseAccounts): Account[] {
+  return [migrator, ...otherMigrators, ...services];
 }
 
 export interface MemberAccounts {

@@ -17,47 +17,66 @@
 import {
   adminUser,
   DECLARED_PREFIXES,
-  grantPattern,
   migratorUser,
   PRIVILEGES_PROCEDURE,
   serviceUser,
 } from '@holdfast/mariadb/accounts';
-import { hexText, quotedName } from '@holdfast/mariadb/sql';
+import { quotedName } from '@holdfast/mariadb/sql';
 import { itemTable, ownTables } from '@holdfast/mariadb/tables';
-import { accountNames } from './accounts-sql.ts';
-import type { AccountHosts } from './database-accounts.ts';
+import { accountNames, migratorsIn } from './accounts-sql.ts';
+import type { AccountHosts, DatabaseAccounts } from './database-accounts.ts';
 import { EXEMPTION } from '../tables/enforce-innodb.ts';
 
 /**
  * Returns the single-line statements that create the procedure behind `SYNC_TABLE_PRIVILEGES`. The administrator must exist at
  * localhost.
  */
-export function tablePrivilegesSql(database: string, hosts: AccountHosts): string[] {
+export function tablePrivilegesSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
+  const migrators = migratorsIn(accounts).map(({ user }) => user);
   return [
     adminProcedure(`mysql.${EXEMPTION.name}`, EXEMPTION.body),
-    ...migratorProcedure(PRIVILEGES_PROCEDURE, body(database), hosts),
+    ...migratorProcedure(PRIVILEGES_PROCEDURE, body(), hosts, { migrators }),
   ];
 }
 
-/** Creates a procedure that the migrator may call, and that runs with the privileges of the administrator. */
-export function migratorProcedure(name: string, body: string, hosts: AccountHosts): string[] {
+interface ProcedureOptions {
+  readonly parameters?: string;
+  /** Who may call it. The default is the main database's migrator. */
+  readonly migrators?: readonly string[];
+}
+
+/** Creates a procedure that a migrator may call, and that runs with the privileges of the administrator. */
+export function migratorProcedure(
+  name: string,
+  body: string,
+  hosts: AccountHosts,
+  { parameters, migrators = [migratorUser] }: ProcedureOptions = {},
+): string[] {
+  const callers = migrators.flatMap((user) => accountNames(user, hosts));
   return [
-    adminProcedure(name, body),
-    `GRANT EXECUTE ON PROCEDURE ${name} TO ${accountNames(migratorUser, hosts).join(', ')}`,
+    adminProcedure(name, body, parameters),
+    `GRANT EXECUTE ON PROCEDURE ${name} TO ${callers.join(', ')}`,
   ];
 }
 
-function adminProcedure(name: string, body: string): string {
-  return `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}() ${body.replaceAll(/\s+/g, ' ')}`;
+function adminProcedure(name: string, body: string, parameters = ''): string {
+  return `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}(${parameters}) ${body.replaceAll(/\s+/g, ' ')}`;
 }
+
+/** The type of a database's name in MariaDB's own tables. */
+export const DATABASE_NAME = 'VARCHAR(64) CHARACTER SET utf8mb3 COLLATE utf8mb3_bin';
+
+/** The name of the database in a row of `mysql.db`, where an underscore is escaped. */
+export const GRANTED_NAME = "REPLACE(db.Db, CHAR(92 USING utf8mb3), '')";
 
 /**
  * It writes rows and flushes instead of using GRANT, which takes a millisecond for each table and account. Each server has its own
  * accounts, so none of this is replicated. Names are compared as bytes, because they are case-sensitive. The privileges on tables
- * are loaded before those on the database are taken away, so that no write is refused in between.
+ * are loaded before those on the database are taken away, so that no write is refused in between. An account gets tables only in the
+ * databases that it has a grant on.
  */
-function body(database: string): string {
-  const name = hexText(database);
+function body(): string {
+  const name = 'schema_name';
   const prefix = serviceUser('');
   const isService = `LEFT(User, ${prefix.length}) = '${prefix}'`;
   const isWriter = `LEFT(User, ${DECLARED_PREFIXES.write.length}) = '${DECLARED_PREFIXES.write}'`;
@@ -70,12 +89,7 @@ function body(database: string): string {
   const submitted = ['log', 'entry_key', 'payload']
     .map((column) => `SELECT '${column}' AS name`)
     .join(' UNION ');
-  return `BEGIN
-    DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
-    DECLARE writes CHAR DEFAULT IF(EXISTS (SELECT 1 FROM ${tables} AND ${isOwn}), 'N', 'Y');
-    DECLARE views, known TEXT;
-    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
-    SET SESSION sql_log_bin = 0;
+  const grantTables = `SET views = NULL;
     IF writes = 'N' THEN ${findOwnViews(name)} END IF;
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
     INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
@@ -85,17 +99,38 @@ function body(database: string): string {
           WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
           ELSE CONCAT('Insert,Update,Delete,Create,Create View', IF(${isApplications}, ',Drop,Delete versioning rows', '')) END,
         IF(BINARY TABLE_NAME = '${itemTable}' AND ${isService}, 'Insert', '')
-      FROM mysql.global_priv JOIN ${tables} AND ${mayWrite}
+      FROM mysql.db JOIN ${tables} AND ${GRANTED_NAME} = ${name} AND ${mayWrite}
       ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);
     INSERT IGNORE INTO mysql.columns_priv (Host, Db, User, Table_name, Column_name, Column_priv)
       SELECT Host, Db, User, Table_name, submitted.name, 'Insert' FROM mysql.tables_priv JOIN (${submitted}) submitted
-      WHERE ${given} AND ${isService} AND Table_name = '${itemTable}';
+      WHERE ${given} AND ${isService} AND Table_name = '${itemTable}';`;
+  const grantWrites = `UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
+      WHERE ${GRANTED_NAME} = ${name} AND ${mayWrite} AND Insert_priv <> writes;
+    SET changed = changed + ROW_COUNT();`;
+  const forEachDatabase = (statements: string): string =>
+    `FOR one IN (SELECT DISTINCT ${GRANTED_NAME} AS name FROM mysql.db WHERE ${mayWrite}) DO
+      SET ${name} = one.name;
+      SET writes = IF(EXISTS (SELECT 1 FROM ${tables} AND ${isOwn}), 'N', 'Y');
+      ${statements}
+    END FOR;`;
+  const revoke = (table: string): string =>
+    `DELETE FROM mysql.${table} WHERE ${mayWrite} AND (User, Db) NOT IN (SELECT db.User, ${GRANTED_NAME} FROM mysql.db);`;
+  return `BEGIN
+    DECLARE ${name} ${DATABASE_NAME};
+    DECLARE changed INT DEFAULT 0;
+    DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
+    DECLARE writes CHAR;
+    DECLARE views, known TEXT;
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
+    SET SESSION sql_log_bin = 0;
+    ${revoke('tables_priv')}
+    ${revoke('columns_priv')}
+    ${forEachDatabase(grantTables)}
     INSERT IGNORE INTO mysql.procs_priv (Host, Db, User, Routine_name, Routine_type, Proc_priv)
       SELECT Host, 'mysql', User, '${EXEMPTION.name}', 'PROCEDURE', 'Execute' FROM mysql.global_priv WHERE ${isService};
     FLUSH LOCAL PRIVILEGES;
-    UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
-      WHERE Db = ${hexText(grantPattern(database))} AND ${mayWrite} AND Insert_priv <> writes;
-    IF ROW_COUNT() > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
+    ${forEachDatabase(grantWrites)}
+    IF changed > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
     SET SESSION sql_log_bin = logs;
   END`;
 }

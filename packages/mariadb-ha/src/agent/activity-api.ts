@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { httpListener, serve } from '@holdfast/base/calls';
-import { serviceOf } from '@holdfast/mariadb/accounts';
+import { isMigratorUser, serviceOf } from '@holdfast/mariadb/accounts';
 import {
   ACTIVITY_PATH,
   PROOF_HEADER,
@@ -26,7 +26,7 @@ import { serverPaths } from '../server/server-config.ts';
 import { parseAccounts, readAccountFiles } from '../accounts/account-files.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { headerOf, jsonBody, type Exchange, type Routes } from './routes.ts';
-import type { DatabaseAccounts } from '../accounts/database-accounts.ts';
+import { applicationAccounts, type DatabaseAccounts } from '../accounts/database-accounts.ts';
 
 export interface AgentActivity extends ServerActivity {
   /** When it began to record, in ms since the epoch. */
@@ -81,14 +81,13 @@ export function activityApi({
         ? listener(c.request, c.response)
         : ['only for the migrator', 403],
     [`POST ${STATEMENTS_PATH}`]: async (c: Exchange) => {
-      const { migrator, services } = accounts();
-      const account = provenAccount([migrator, ...services], headerOf(c, PROOF_HEADER) ?? '');
+      const account = provenAccount(applicationAccounts(accounts()), headerOf(c, PROOF_HEADER) ?? '');
       if (account === undefined) return ['the agent does not know this account', 403];
       const report = reportSchema.safeParse(await jsonBody(c, MAX_REPORT_BYTES));
       if (!report.success) return ['this is no report of statements', 400];
       // Services with `changesSchema` share the migrator's account. The others can report only as themselves.
       store.add(
-        account === migrator ? report.data.service : serviceOf(account.user),
+        isMigratorUser(account.user) ? report.data.service : serviceOf(account.user),
         report.data,
         Date.now(),
       );

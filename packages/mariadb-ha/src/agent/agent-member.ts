@@ -428,6 +428,7 @@ export class AgentMember {
       ...this.#disk.warnings,
       ...this.#blockers.warnings,
       ...this.#tables.warnings,
+      ...(this.acceptsWrites ? this.#deps.supervisor.databases.warnings : []),
       ...this.events.warnings,
       ...peers.filter((one) => one !== cause),
     ];

@@ -18,6 +18,8 @@ export const agentStateSchema = z.object({
   /** For a single server: the stamp to store as the record, and the reason why the server must not use its data. */
   stamp: stampSchema.optional(),
   mismatch: z.string().optional(),
+  /** The databases that could not be created, or that the file no longer names, one sentence each. */
+  databaseWarnings: z.array(z.string()).readonly().optional(),
   /** What is wrong and how to fix it. */
   problem: z.string().optional(),
 });

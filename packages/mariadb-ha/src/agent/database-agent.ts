@@ -7,8 +7,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { defined, messageOf, OperationError, sleep, sleepOrThrow, type Log } from '@holdfast/base';
+import { defined, messageOf, nonEmpty, OperationError, sleep, sleepOrThrow, type Log } from '@holdfast/base';
 import { ChildWatch } from '@holdfast/base/liveness';
+import { databaseFolder } from '@holdfast/mariadb';
 import type { Account } from '@holdfast/mariadb/accounts';
 import { provesWatch, watchFor, type DatabaseUse } from '@holdfast/mariadb/activity';
 import { singleServerFeed, type UpdateFeed } from '@holdfast/sql-proxy/agent';
@@ -41,7 +42,7 @@ import { closeLostClients } from './lost-clients.ts';
 import { memberProxySocket, runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
 import { EVENT_HOLD_FILE, readEventHold } from '../events/event-hold.ts';
-import type { DatabaseAccounts } from '../accounts/database-accounts.ts';
+import { applicationAccounts, type DatabaseAccounts } from '../accounts/database-accounts.ts';
 import { checkInstalled, selectSeries } from '../programs/data-version.ts';
 import { isRunning } from '../server/server-process.ts';
 import { volumeProblem } from '../programs/diagnosis.ts';
@@ -90,8 +91,7 @@ export class DatabaseAgent {
 
   constructor(deps: AgentDependencies) {
     const { accountsFolder, dataFolder, database, recordFile } = deps.settings;
-    // This is how MariaDB writes a dash in a file name.
-    const tables = join(serverPaths(dataFolder).data, database.replaceAll('-', '@002d'));
+    const tables = join(serverPaths(dataFolder).data, databaseFolder(database));
     // Kubernetes changes a mounted file by replacing the link `..data`.
     const settings =
       recordFile === undefined
@@ -101,7 +101,8 @@ export class DatabaseAgent {
     this.children = new ChildWatch(deps.log);
     this.#pause = idlePause({
       folders: [{ path: accountsFolder }, { path: tables }, ...settings],
-      isResting: () => this.#member?.isResting === true,
+      // Only the main database's folder is watched, so the others have to be polled.
+      isResting: () => this.#member?.isResting === true && this.#server?.accounts?.access === undefined,
       clock: () => performance.now(),
     });
   }
@@ -115,6 +116,7 @@ export class DatabaseAgent {
       starts: this.#child?.starts ?? 0,
       ...defined({ accounts: this.#accounts(), volume, version: this.#server?.version, problem }),
       ...defined({ stamp, mismatch, settings: this.#settings() }),
+      ...defined({ databaseWarnings: nonEmpty(this.#server?.databases.warnings ?? []) }),
     };
   }
 
@@ -177,8 +179,7 @@ export class DatabaseAgent {
   /** The accounts whose SQL proxies may follow the routing updates. */
   applicationAccounts(): Account[] {
     const { database, accountsFolder } = this.#deps.settings;
-    const { migrator, services } = parseAccounts(database, readAccountFiles(accountsFolder));
-    return [migrator, ...services];
+    return applicationAccounts(parseAccounts(database, readAccountFiles(accountsFolder)));
   }
 
   get #socketPath(): string {

@@ -20,8 +20,8 @@ export interface BackupServer {
   baseResult(request: { readonly id: string }): Promise<BaseResult>;
   /** Returns the tables that a restore could not bring back. */
   omitted(request: { readonly database: string }): Promise<readonly OmittedTable[]>;
-  /** Returns whether migrations or a schema change are running. */
-  isMigrating(request: { readonly lock: string }): Promise<boolean>;
+  /** Returns whether migrations or a schema change are running. An agent of 0.5.0 knows only `lock`, the main database's. */
+  isMigrating(request: { readonly lock: string; readonly database?: string }): Promise<boolean>;
   /** Streams the lines of a digest (live-digest.ts) as JSON. */
   digest(request: { readonly database: string }, signal: AbortSignal): Promise<Readable>;
   /** Places restored data beside the live data: a tar stream, or a folder of the same machine, which is moved. */

@@ -51,6 +51,8 @@ export interface Transaction {
   readonly hasQuery: boolean;
   /** The whole statement, if that is all the transaction has, as with DDL. A huge one is cut after 256 KiB. */
   readonly schemaChange: string | undefined;
+  /** The current database of its last statement that is logged as text, or an empty string. */
+  readonly database: string;
   /** Returns a hash of its rows and statements, which is the same on every member. */
   fingerprint(): string;
 }
@@ -117,6 +119,7 @@ class OpenTransaction implements Transaction {
   readonly tables = new Set<string>();
   hasQuery = false;
   schemaChange: string | undefined;
+  database = '';
   readonly #isStandalone: boolean;
   readonly #statements: string[] = [];
   /** The archiver needs the hash of few transactions and the statements of none, so they are worked out on demand. */
@@ -154,6 +157,7 @@ class OpenTransaction implements Transaction {
     if (this.#deferredBytes > MAX_DEFERRED_BYTES) this.#readDeferred();
     if (type !== QUERY) return type === XID || type === XA_PREPARE;
     this.hasQuery = true;
+    this.database = databaseIn(event);
     if (this.#isStandalone) this.schemaChange = queryIn(event).toString();
     return this.#isStandalone;
   }
@@ -184,6 +188,12 @@ class OpenTransaction implements Transaction {
 function typeOf(event: Buffer): number {
   const type = event.readUInt8(4);
   return type === QUERY_COMPRESSED ? QUERY : type;
+}
+
+function databaseIn(event: Buffer): string {
+  const body = bodyOf(event);
+  const start = 13 + body.readUInt16LE(11);
+  return body.toString('utf8', start, start + body.readUInt8(8));
 }
 
 function queryIn(event: Buffer): Buffer {

@@ -1,9 +1,9 @@
 /**
- * Digests a database as it is at one position of its binary log, while the application writes. InnoDB's rows come from one snapshot.
+ * Digests the application's databases as they are at one position of its binary log, while the application writes. InnoDB's rows come from one snapshot.
  * Definitions and other tables have no snapshot, so the reader excuses those that the log shows changing before the digest's end.
  */
 import { messageOf, sleepOrThrow } from '@holdfast/base';
-import { errorNumber, isAccepted, type ServerSession } from '@holdfast/mariadb';
+import { errorNumber, isAccepted, listDatabases, type ServerSession } from '@holdfast/mariadb';
 import {
   checksumOf,
   COMPARING_SESSION,
@@ -19,7 +19,7 @@ import {
 } from '@holdfast/mariadb/compare';
 import { qualifiedName } from '@holdfast/mariadb/sql';
 import { sequenceOf } from '../replication/gtid.ts';
-import type { OmittedTable } from './omitted-tables.ts';
+import { isOmitted, type OmittedTable } from './omitted-tables.ts';
 
 /** A digest is `start`, then each table with its ranges, and then `end` or `failure`. */
 export type DigestLine =
@@ -33,11 +33,12 @@ export type DigestLine =
   | { readonly kind: 'table'; readonly table: ListedTable; readonly definition: string }
   | ({ readonly kind: 'range'; readonly range: KeyRange } & Checksum)
   /** A schema change has replaced the table since the snapshot. */
-  | { readonly kind: 'changed'; readonly name: string }
+  | { readonly kind: 'changed'; readonly name: string; readonly schema?: string }
   | { readonly kind: 'end'; readonly sequence: number }
   | { readonly kind: 'failure'; readonly problem: string };
 
 export interface DigestSource {
+  /** The main database. */
   readonly database: string;
   readonly omitted: readonly OmittedTable[];
   readonly open: () => Promise<ServerSession>;
@@ -77,6 +78,28 @@ export async function* digestLive(
   }
 }
 
+export async function allTables(session: Queryable, databases: readonly string[]): Promise<ListedTable[]> {
+  const tables: ListedTable[] = [];
+  for (const database of databases) tables.push(...(await listTables(session, database)));
+  return tables;
+}
+
+/** Returns the digests of the other objects. Outside the first database, they are named like `trigger audit in accounts`. */
+export async function allObjects(
+  session: Queryable,
+  databases: readonly string[],
+): Promise<Map<string, string>> {
+  const objects = new Map<string, string>();
+  for (const [index, database] of databases.entries())
+    for (const [object, digest] of await objectDefinitions(session, database))
+      objects.set(index === 0 ? object : objectIn(object, database), digest);
+  return objects;
+}
+
+function objectIn(object: string, database: string): string {
+  return object === 'database' ? `database ${database}` : `${object} in ${database}`;
+}
+
 export function hasSnapshot({ engine, kind }: ListedTable): boolean {
   return engine === 'InnoDB' && kind !== 'sequence';
 }
@@ -108,18 +131,19 @@ class Digest {
 
   async *lines(database: string, omitted: readonly OmittedTable[]): AsyncGenerator<DigestLine, void> {
     const session = this.#snapshot;
-    const isRead = ({ name }: ListedTable): boolean => omitted.every(({ table }) => table !== name);
+    const isRead = (table: ListedTable): boolean => !isOmitted(table, omitted, database);
     const isLockable = (table: ListedTable): boolean =>
       isRead(table) && !hasSnapshot(table) && table.kind !== 'sequence';
-    await this.#lock((await listTables(session, database)).filter(isLockable));
+    await this.#lock((await allTables(session, await listDatabases(session, database))).filter(isLockable));
     const sequence = await this.#begin();
-    const tables = await listTables(session, database);
+    const databases = await listDatabases(session, database);
+    const tables = await allTables(session, databases);
     yield {
       kind: 'start',
       sequence,
       tables,
       omitted,
-      objects: [...(await objectDefinitions(session, database))],
+      objects: [...(await allObjects(session, databases))],
     };
     // Whatever has no snapshot is read while it is still close to the position.
     const read = tables.filter(isRead);
@@ -168,7 +192,7 @@ class Digest {
     } catch (error) {
       if (!SCHEMA_ERRORS.has(errorNumber(error))) throw error;
       await this.#release();
-      yield { kind: 'changed', name: table.name };
+      yield { kind: 'changed', name: table.name, schema: table.schema };
     }
   }
 

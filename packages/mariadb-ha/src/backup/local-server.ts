@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { errorCode, OperationError } from '@holdfast/base';
-import { ServerSession } from '@holdfast/mariadb';
+import { isAnyDatabaseLocked, ServerSession } from '@holdfast/mariadb';
 import type { Account } from '@holdfast/mariadb/accounts';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { hexText } from '@holdfast/mariadb/sql';
@@ -262,10 +262,14 @@ export class LocalServer implements BackupServer {
     return readOmittedTables(session, this.#data, database).finally(() => session.close());
   }
 
-  async isMigrating({ lock }: { readonly lock: string }): Promise<boolean> {
+  async isMigrating({ lock, database }: Parameters<BackupServer['isMigrating']>[0]): Promise<boolean> {
     const running = `SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO RLIKE '^[[:space:]]*(ALTER|CREATE|DROP|RENAME)[[:space:]]'`;
     const expression = `IS_USED_LOCK(${hexText(lock)}) IS NOT NULL OR EXISTS (${running})`;
-    return (await this.#query((session) => session.text(expression))) === '1';
+    return this.#query(
+      async (session) =>
+        (await session.text(expression)) === '1' ||
+        (database !== undefined && (await isAnyDatabaseLocked(session, database))),
+    );
   }
 
   async digest({ database }: { readonly database: string }, signal: AbortSignal): Promise<Readable> {
@@ -345,8 +349,8 @@ export class LocalServer implements BackupServer {
   }
 }
 
-function withoutFiles({ table, cause }: OmittedFiles): OmittedTable {
-  return { table, cause };
+function withoutFiles({ files: _, ...table }: OmittedFiles): OmittedTable {
+  return table;
 }
 
 export async function move(from: string, to: string): Promise<void> {

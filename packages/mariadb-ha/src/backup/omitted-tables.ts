@@ -1,23 +1,43 @@
 /** Finds the tables that a restore cannot bring back as they are. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ServerSession } from '@holdfast/mariadb';
-import { hexText } from '@holdfast/mariadb/sql';
+import { listDatabases, type ServerSession } from '@holdfast/mariadb';
+import { hexText, type TableName } from '@holdfast/mariadb/sql';
 
 export interface OmittedTable {
   readonly table: string;
+  /** Unset for the main database. */
+  readonly database?: string | undefined;
   readonly cause: 'memory' | 'galera' | 'directory' | 'csv';
 }
 
 /** A table with the name that its files begin with, as `DATABASE.TABLE`. */
 export type OmittedFiles = OmittedTable & { readonly files: string };
 
-/** It reads only definition files, because opening a MEMORY table can write a TRUNCATE to the binary log. */
+/** @param main the main database; the others are searched too */
 export async function readOmittedTables(
   session: ServerSession,
   data: string,
-  database: string,
+  main: string,
 ): Promise<OmittedFiles[]> {
+  const found: OmittedFiles[] = [];
+  for (const database of await listDatabases(session, main))
+    for (const table of await omittedIn(session, data, database))
+      found.push(database === main ? table : { ...table, database });
+  return found;
+}
+
+/** Returns whether a table is one of the omitted ones. */
+export function isOmitted(
+  { schema, name }: TableName,
+  omitted: readonly Pick<OmittedTable, 'table' | 'database'>[],
+  main: string,
+): boolean {
+  return omitted.some(({ table, database = main }) => table === name && database === schema);
+}
+
+/** It reads only definition files, because opening a MEMORY table can write a TRUNCATE to the binary log. */
+async function omittedIn(session: ServerSession, data: string, database: string): Promise<OmittedFiles[]> {
   const tables = await session.rows(
     `SELECT TABLE_NAME AS name, ENGINE AS engine, ${fileName('TABLE_SCHEMA')} AS folder, ${fileName('TABLE_NAME')} AS file
      FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${hexText(database)} AND ENGINE <> 'InnoDB' ORDER BY 1`,

@@ -1,5 +1,6 @@
 /** Finds and kills the client connections of a member's server. */
 import type { ServerRow, ServerSession } from '@holdfast/mariadb';
+import { migratorUser } from '@holdfast/mariadb/accounts';
 
 /**
  * Returns all connections of these accounts, because one that has just logged in may start replicating at any moment.
@@ -28,4 +29,9 @@ export async function connectionsExcept(
 
 export async function processList(server: ServerSession, condition: string): Promise<readonly ServerRow[]> {
   return server.rows(`SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST WHERE ${condition}`);
+}
+
+/** Returns the connections of every database's migrator. */
+export async function migratorConnections(session: ServerSession): Promise<number[]> {
+  return (await processList(session, `USER LIKE '${migratorUser}%'`)).map(({ id }) => Number(id));
 }

@@ -2,7 +2,7 @@
 import { messageOf, sleep, untilTick } from '@holdfast/base';
 import { isFatal, type ServerSession } from '@holdfast/mariadb';
 import type { TaskDependencies } from '../cluster/task-dependencies.ts';
-import { statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
+import { eventName, statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
 import { keepLocal, readEvents, reloadEvent, resetOriginators, writeStatus } from './event-sql.ts';
 import { isFenced } from '../site/fence.ts';
 
@@ -42,7 +42,7 @@ export class EventKeeper {
   /** When each event with an unknown status was first seen so. */
   #unknown = new Map<string, number>();
   /** The events whose new status the scheduler has yet to load. */
-  readonly #unloaded = new Set<string>();
+  readonly #unloaded = new Map<string, StoredEvent>();
   #hasEvents = true;
   #lastFailure: string | undefined;
   /** The scheduler may be running. */
@@ -61,7 +61,7 @@ export class EventKeeper {
   /** Reads the events for another member. */
   async read(): Promise<StoredEvent[]> {
     const session = await this.#deps.connect();
-    return readEvents(session, this.#deps.database).finally(() => session.close());
+    return readEvents(session).finally(() => session.close());
   }
 
   /** Runs until the signal is aborted, and never rejects. */
@@ -125,29 +125,30 @@ export class EventKeeper {
   /** Only the server that ran a one-time event stores that it did, so this one would run it again. */
   async #onPromoted(session: ServerSession): Promise<void> {
     const { database, clock } = this.#deps;
-    for (const event of await readEvents(session, database)) {
+    for (const event of await readEvents(session)) {
       if (!event.isOver || event.status !== 'ENABLED') continue;
-      await writeStatus(session, database, { ...event, status: 'DISABLED' });
-      this.#unloaded.add(event.name);
+      await writeStatus(session, { ...event, status: 'DISABLED' });
+      this.#unloaded.set(eventName(event, database), event);
     }
     this.#primarySince = clock();
   }
 
   async #copyStatuses(session: ServerSession): Promise<void> {
     const { database, peerEvents, topology, clock } = this.#deps;
-    const events = await readEvents(session, database);
+    const events = await readEvents(session);
     this.#hasEvents = events.length > 0;
     const replicated = events.filter(({ status }) => status === 'SLAVESIDE_DISABLED');
     const elsewhere = replicated.length === 0 ? [] : await peerEvents();
     const unknown = new Map<string, number>();
     for (const event of replicated) {
       const status = statusOf(event, elsewhere);
-      if (status === undefined) unknown.set(event.name, this.#unknown.get(event.name) ?? clock());
-      else await writeStatus(session, database, { ...event, status });
-      if (status === 'ENABLED') this.#unloaded.add(event.name);
+      const name = eventName(event, database);
+      if (status === undefined) unknown.set(name, this.#unknown.get(name) ?? clock());
+      else await writeStatus(session, { ...event, status });
+      if (status === 'ENABLED') this.#unloaded.set(name, event);
     }
     this.#unknown = unknown;
-    if (events.length > 0 && topology() === 'replication') await resetOriginators(session, database);
+    if (events.length > 0 && topology() === 'replication') await resetOriginators(session);
   }
 
   #maySchedule(): boolean {
@@ -161,8 +162,8 @@ export class EventKeeper {
   }
 
   async #load(session: ServerSession): Promise<void> {
-    for (const name of this.#unloaded) {
-      await reloadEvent(session, this.#deps.database, name);
+    for (const [name, event] of this.#unloaded) {
+      await reloadEvent(session, event);
       this.#unloaded.delete(name);
     }
   }

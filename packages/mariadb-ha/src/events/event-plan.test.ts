@@ -4,6 +4,7 @@ import type { MemberState } from '../cluster/member.ts';
 import { mayStartScheduler, statusOf, type StoredEvent } from './event-plan.ts';
 
 const event = (status: StoredEvent['status'], more: Partial<StoredEvent> = {}): StoredEvent => ({
+  database: 'shop',
   name: 'tick',
   modified: 100,
   status,

@@ -3,12 +3,13 @@
  * SLAVESIDE_DISABLED, whether it was enabled or disabled where it was created. So each member copies the true status from the others,
  * and a failover neither stops an enabled event nor starts a disabled one. Pure.
  */
-import { quotedName } from '@holdfast/mariadb/sql';
+import { qualifiedName, quotedName } from '@holdfast/mariadb/sql';
 import type { MemberState } from '../cluster/member.ts';
 
 export type EventStatus = 'ENABLED' | 'DISABLED' | 'SLAVESIDE_DISABLED';
 
 export interface StoredEvent {
+  readonly database: string;
   readonly name: string;
   /** When it was last created or altered, in seconds since 1970. This is the same on every server that has applied that statement. */
   readonly modified: number;
@@ -25,7 +26,9 @@ export function statusOf(event: StoredEvent, elsewhere: readonly StoredEvent[]):
   if (event.status !== 'SLAVESIDE_DISABLED') return event.status;
   if (event.isOver) return 'DISABLED';
   const versions = elsewhere.filter(
-    ({ name, modified }) => name === event.name && modified === event.modified,
+    // A member of 0.5.0 names no database, and has only one.
+    ({ database = event.database, name, modified }: Partial<StoredEvent>) =>
+      database === event.database && name === event.name && modified === event.modified,
   );
   const known = new Set(
     versions.map(({ status }) => status).filter((status) => status !== 'SLAVESIDE_DISABLED'),
@@ -48,9 +51,15 @@ export function mayStartScheduler(self: MemberState, others: readonly (MemberSta
   );
 }
 
+/** Returns the name by which SQL finds the event from the main database. */
+export function eventName({ database, name }: StoredEvent, main: string): string {
+  return database === main ? quotedName(name) : qualifiedName({ schema: database, name });
+}
+
+/** @param name from `eventName` */
 export function unknownStatusWarning(name: string): string {
   return (
-    `the event ${quotedName(name)} does not run, because no server knows whether it is enabled: ` +
-    `run ALTER EVENT ${quotedName(name)} ENABLE (or DISABLE)`
+    `the event ${name} does not run, because no server knows whether it is enabled: ` +
+    `run ALTER EVENT ${name} ENABLE (or DISABLE)`
   );
 }

@@ -11,12 +11,14 @@ export async function keepLocal(session: ServerSession, isGalera: boolean): Prom
   await session.run('SET SESSION sql_log_bin = 0', ...(isGalera ? [WSREP_OFF] : []));
 }
 
-export async function readEvents(session: ServerSession, database: string): Promise<StoredEvent[]> {
+/** Returns the events of all databases. */
+export async function readEvents(session: ServerSession): Promise<StoredEvent[]> {
   const rows = await session.rows(
-    `SELECT CONVERT(name USING utf8mb4) AS name, UNIX_TIMESTAMP(modified) AS modified, status, ${IS_OVER} AS isOver
-     FROM mysql.event WHERE ${inDatabase(database)}`,
+    `SELECT CONVERT(db USING utf8mb4) AS db, CONVERT(name USING utf8mb4) AS name, UNIX_TIMESTAMP(modified) AS modified, status, ${IS_OVER} AS isOver
+     FROM mysql.event`,
   );
   return rows.map((row) => ({
+    database: String(row['db']),
     name: String(row['name']),
     modified: Number(row['modified']),
     status: row['status'] as EventStatus,
@@ -27,8 +29,7 @@ export async function readEvents(session: ServerSession, database: string): Prom
 /** Sets the status of an event, unless a replicated statement has changed it since it was read. */
 export async function writeStatus(
   session: ServerSession,
-  database: string,
-  { name, modified, status }: StoredEvent,
+  { database, name, modified, status }: StoredEvent,
 ): Promise<void> {
   await session.run(
     `UPDATE mysql.event SET status = ${hexText(status)}, modified = modified
@@ -40,7 +41,7 @@ export async function writeStatus(
  * Makes the scheduler see an event's stored status, which only ALTER EVENT does. That statement also stores the session's account,
  * time and character sets, so the session takes the event's own.
  */
-export async function reloadEvent(session: ServerSession, database: string, name: string): Promise<void> {
+export async function reloadEvent(session: ServerSession, { database, name }: StoredEvent): Promise<void> {
   const [row] = await session.rows(
     `SELECT CONVERT(definer USING utf8mb4) AS definer, on_completion, UNIX_TIMESTAMP(modified) AS modified,
        CONVERT(character_set_client USING utf8mb4) AS charset, CONVERT(collation_connection USING utf8mb4) AS collation
@@ -68,30 +69,23 @@ export async function reloadEvent(session: ServerSession, database: string, name
  * A Galera server disables the events of other server ids when it starts, and all of Holdfast's have the id 1. Events that were
  * created on a replication member have that member's id.
  */
-export async function resetOriginators(session: ServerSession, database: string): Promise<void> {
-  await session.run(
-    `UPDATE mysql.event SET originator = 1, modified = modified WHERE ${inDatabase(database)} AND originator <> 1`,
-  );
-}
-
-function inDatabase(database: string): string {
-  return `db = ${hexText(database)}`;
+export async function resetOriginators(session: ServerSession): Promise<void> {
+  await session.run('UPDATE mysql.event SET originator = 1, modified = modified WHERE originator <> 1');
 }
 
 function isEvent(database: string, name: string): string {
-  return `${inDatabase(database)} AND BINARY name = BINARY ${hexText(name)}`;
+  return `db = ${hexText(database)} AND BINARY name = BINARY ${hexText(name)}`;
 }
 
-/** Gives restored events their status back, because a replayed event arrives disabled. `statuses` is by lower-case name. */
+/** Gives restored events their status back, because a replayed event arrives disabled. */
 export async function restoreEventStatuses(
   session: ServerSession,
-  database: string,
-  statuses: ReadonlyMap<string, EventStatus>,
+  statusOf: (event: StoredEvent) => EventStatus | undefined,
 ): Promise<void> {
-  for (const event of await readEvents(session, database)) {
-    const status = event.isOver ? 'DISABLED' : statuses.get(event.name.toLowerCase());
+  for (const event of await readEvents(session)) {
+    const status = event.isOver ? 'DISABLED' : statusOf(event);
     if (event.status === 'SLAVESIDE_DISABLED' && status !== undefined)
-      await writeStatus(session, database, { ...event, status });
+      await writeStatus(session, { ...event, status });
   }
-  await resetOriginators(session, database);
+  await resetOriginators(session);
 }

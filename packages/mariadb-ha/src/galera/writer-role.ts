@@ -7,8 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf, sleep } from '@holdfast/base';
 import { isFatal } from '@holdfast/mariadb';
-import { migratorUser } from '@holdfast/mariadb/accounts';
-import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
+import { connectionsExcept, migratorConnections, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isFailoverHeld } from '../cluster/failover-hold.ts';
 import { FinishingReads } from '../cluster/finishing-reads.ts';
@@ -296,7 +295,7 @@ export class WriterRole {
     const sparesReads = cause === 'switchover' && !staysWritable;
     await Promise.all([withdrawn(), sparesReads && this.#reads.note(running)]);
     const connections = staysWritable
-      ? connectionsOf(session, [migratorUser])
+      ? migratorConnections(session)
       : connectionsExcept(session, [admin.user]);
     await this.#reads.closeOthers(running, await connections);
     this.state = 'closed';

@@ -2,7 +2,7 @@
 import { shareInUse, type LimitUse } from '@holdfast/base';
 import { listed } from '@holdfast/base/text';
 import type { ConnectionUse } from '@holdfast/mariadb';
-import { migratorUser, serviceOf } from '@holdfast/mariadb/accounts';
+import { isMigratorUser, serviceOf } from '@holdfast/mariadb/accounts';
 import type { ServerLimits } from '../accounts/account-limits.ts';
 
 const RAISE = 'or raise database.settings.max_connections';
@@ -43,7 +43,7 @@ function crowdedWarning(use: ConnectionUse, limits: NonNullable<ServerLimits['li
     const share = shareInUse({ used: use.byUser?.[user] ?? 0, most: connections });
     if (share === undefined || services.length === 0) return [];
     const who = `${listed(services.map(serviceOf))} ${services.length === 1 ? 'uses' : 'use'}`;
-    const also = user === migratorUser ? ', also those of migrations, the ledger and `database shell`' : '';
+    const also = isMigratorUser(user) ? ', also those of migrations, the ledger and `database shell`' : '';
     const effect = share === 'all' ? `, so further ones get error 1226${also}` : '';
     return [`${who} ${share} ${connections} allowed connections${effect}`];
   });

@@ -6,7 +6,7 @@ import { lastUsedVersion } from '../programs/data-version.ts';
 import { givenSettingsFile } from '../settings/live-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
 import { readSettings } from '../settings/settings-file.ts';
-import { FENCE } from '../site/fence.ts';
+import { FENCE_MESSAGE } from '../site/fence.ts';
 import { memoryIn, serverPaths, writesBinlog } from './server-config.ts';
 import type { DesiredServer } from './prepare-server.ts';
 
@@ -34,6 +34,6 @@ function fitsOptions(options: string, desired: DesiredServer): boolean {
   return (
     (memoryIn(options) ?? memory) === memory &&
     writesBinlog(options) === isArchived &&
-    options.includes(FENCE) === startsFenced
+    options.includes(FENCE_MESSAGE) === startsFenced
   );
 }

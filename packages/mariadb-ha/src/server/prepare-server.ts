@@ -19,11 +19,13 @@ import { hasPositionTable, POSITION_TABLE } from '../site/fence.ts';
 import { accountsSql } from '../accounts/accounts-sql.ts';
 import {
   anyHost,
+  databasesOf,
   localHosts,
   type AccountHosts,
   type DatabaseAccounts,
 } from '../accounts/database-accounts.ts';
-import { serverLimits } from '../accounts/account-limits.ts';
+import { dropProcedureSql } from '../accounts/drop-procedure.ts';
+import { accessIn, serverLimits } from '../accounts/account-limits.ts';
 import { tablePrivilegesSql } from '../accounts/table-privileges.ts';
 import { claimData, selectSeries } from '../programs/data-version.ts';
 import { presentRedoLog, redoLogSize } from '../programs/redo-log.ts';
@@ -91,7 +93,7 @@ export async function prepareServer(
   // Each server has its own accounts, so these statements are neither replicated nor archived.
   const own = `SET SESSION sql_log_bin = 0;\n${desired.galera === undefined ? '' : `${WSREP_OFF};\n`}`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
-  const routines = [...routinesSql(desired.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
+  const routines = [...routinesSql(limitedAccounts(desired), hostsOf(location)), SYNC_TABLE_PRIVILEGES];
   const variables = variablesOf(desired);
   // Without the fence the application writes, after which a position in the archive would be wrong.
   const unfenced =
@@ -163,9 +165,10 @@ export function variablesOf({
   };
 }
 
-/** Returns the accounts with the limits that follow from the settings. */
+/** Returns the accounts with the limits and the databases that follow from the settings. */
 export function limitedAccounts({ accounts, settings }: DesiredServer): DatabaseAccounts {
-  return { ...accounts, limits: serverLimits(accounts, settings).limits };
+  const access = accessIn(settings);
+  return { ...accounts, limits: serverLimits(accounts, settings).limits, ...(access && { access }) };
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */
@@ -177,6 +180,11 @@ export function hostsOf({ bindAddress }: ServerLocation): AccountHosts {
 }
 
 /** Returns the single-line statements, for the administrator, that create Holdfast's stored procedures. */
-export function routinesSql(database: string, hosts: AccountHosts): string[] {
-  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts), ...proxyRoutinesSql(database)];
+export function routinesSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
+  return [
+    ...tablePrivilegesSql(accounts, hosts),
+    ...erasureSql(hosts),
+    ...dropProcedureSql(hosts),
+    ...proxyRoutinesSql(databasesOf(accounts)),
+  ];
 }

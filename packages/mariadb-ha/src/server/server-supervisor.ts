@@ -33,6 +33,7 @@ import {
   type DesiredServer,
   type ServerLocation,
 } from './prepare-server.ts';
+import { AdditionalDatabases } from './additional-databases.ts';
 import { serverPaths } from './server-config.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import { usualPause, type PollPause } from './idle-polling.ts';
@@ -106,6 +107,7 @@ export class ServerSupervisor {
   #counted: { readonly connections?: ConnectionUse | undefined; readonly until: number } = {
     until: -Infinity,
   };
+  readonly databases: AdditionalDatabases;
   /** The file's dynamic settings that were last tried on the running server. */
   settings: DatabaseSettings | undefined;
   /** The MariaDB version at the most recent start attempt. */
@@ -113,6 +115,7 @@ export class ServerSupervisor {
 
   constructor(deps: ServerSupervisorDependencies) {
     this.#deps = deps;
+    this.databases = new AdditionalDatabases(serverPaths(deps.place.folder).data, deps.onChange);
     this.#locks = new LockWatch(deps.place.socketPath);
     this.#queryLogs = new QueryLogs(serverPaths(deps.place.folder).data, (text) => deps.output?.(text));
   }
@@ -231,7 +234,8 @@ export class ServerSupervisor {
     const { onChange, signal, pause = usualPause } = this.#deps;
     // Reads fill the query logs even while the member is at rest.
     const hasLogs = (): boolean => Object.keys(queryLogFiles(this.settings ?? {})).length > 0;
-    const pauseOfReady: PollPause = (...usual) => (hasLogs() ? usualPause : pause)(...usual);
+    const pauseOfReady: PollPause = (...usual) =>
+      (hasLogs() || this.databases.isIncomplete ? usualPause : pause)(...usual);
     return new ServerWatch((probeSignal) => this.#probe(probeSignal), onChange, signal, pauseOfReady);
   }
 
@@ -251,6 +255,8 @@ export class ServerSupervisor {
     const live = this.#live;
     const ofSettings = await this.#followSettings(url, desired, live);
     const ofAccounts = await this.#followAccounts(url, desired);
+    // The data directory is missing for a moment while it is replaced, and the next probe looks again.
+    await this.databases.update(this.#given?.accounts ?? accounts, port).catch(() => undefined);
     const tried = await desired.then(
       ({ settings }) => dynamicSettings(settings),
       () => this.settings,
@@ -341,8 +347,11 @@ export class ServerSupervisor {
         return {};
       }
       const local = next.galera === undefined ? [] : [WSREP_OFF];
-      const routines = routinesSql(next.accounts.database, hosts);
-      const updates = [...changes, ...(this.#tables === undefined ? routines : [])];
+      const routines = routinesSql(accounts, hosts);
+      const hasRoutines =
+        this.#tables !== undefined &&
+        isDeepStrictEqual(routines, routinesSql(before?.accounts ?? accounts, hosts));
+      const updates = [...changes, ...(hasRoutines ? [] : routines)];
       await execute(url, [...local, ...updates, SYNC_TABLE_PRIVILEGES]).catch((error: unknown) => {
         if (!BROKEN_ROUTINE_ERRORS.has(errorNumber(error))) throw error;
         return execute(url, [...local, 'REPAIR LOCAL TABLE mysql.proc', ...routines, SYNC_TABLE_PRIVILEGES]);

@@ -6,16 +6,19 @@ import { OperationError, pollUntil } from '@holdfast/base';
 import type { ServerSession } from '@holdfast/mariadb';
 import { adminUser, migratorUser } from '@holdfast/mariadb/accounts';
 import { hexText } from '@holdfast/mariadb/sql';
-import { connectionsOf, killConnections, processList } from '../cluster/connections.ts';
+import { killConnections, migratorConnections, processList } from '../cluster/connections.ts';
 import { heartbeatUser, replicaUser } from '../accounts/database-accounts.ts';
 import { EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A service could leave a read-only session, so it is refused. The migrator may read, for `database shell` and `export`. */
+/** A running server may have the fence of an earlier release, so a fence is recognized by this text. */
+export const FENCE_MESSAGE = 'this is not the primary site';
+
+/** A service could leave a read-only session, so it is refused. A migrator may read, for `database shell` and `export`. */
 export const FENCE: string =
-  `IF USER() LIKE '${migratorUser}@%' THEN SET SESSION TRANSACTION READ ONLY; ` +
-  `ELSEIF USER() NOT LIKE '${heartbeatUser}@%' THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this is not the primary site'; END IF`;
+  `IF USER() LIKE '${migratorUser}%' THEN SET SESSION TRANSACTION READ ONLY; ` +
+  `ELSEIF USER() NOT LIKE '${heartbeatUser}@%' THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '${FENCE_MESSAGE}'; END IF`;
 
 const APPLICATION = `USER NOT IN ('system user', 'event_scheduler', '${adminUser}', '${heartbeatUser}') AND USER NOT LIKE '${replicaUser('%')}'`;
 
@@ -40,12 +43,12 @@ export function createPositionSql(position: string): string[] {
 }
 
 export async function isFenced(session: ServerSession): Promise<boolean> {
-  return (await session.text('@@init_connect')) === FENCE;
+  return (await session.text('@@init_connect')).includes(FENCE_MESSAGE);
 }
 
 /** Returns the statement that runs a single server's events if neither maintenance nor the fence holds them. */
 export function fencedSchedulerSql(isHeld: boolean): string {
-  return `SET GLOBAL event_scheduler = ${isHeld ? 'OFF' : `IF(BINARY @@init_connect = ${hexText(FENCE)}, 'OFF', 'ON')`}`;
+  return `SET GLOBAL event_scheduler = ${isHeld ? 'OFF' : `IF(@@init_connect LIKE '%${FENCE_MESSAGE}%', 'OFF', 'ON')`}`;
 }
 
 /**
@@ -62,7 +65,7 @@ export async function setFence(
   if (isClosed) await session.rows('SET GLOBAL init_connect = ?', [FENCE]);
   else await session.rows("SET GLOBAL init_connect = IF(@@GLOBAL.wsrep_on, ?, '')", [EXEMPT_SERVICES]);
   if (isClosed || startsEvents) await session.run(`SET GLOBAL event_scheduler = ${isClosed ? 'OFF' : 'ON'}`);
-  const killed = isClosed ? await connections() : await connectionsOf(session, [migratorUser]);
+  const killed = isClosed ? await connections() : await migratorConnections(session);
   await killConnections(session, killed);
   // A connection that is killed during its commit still completes it.
   const haveEnded = async (): Promise<boolean> => (await connections()).every((id) => !killed.includes(id));

@@ -1,7 +1,7 @@
 /** The `SiteServer` of a server whose files and socket are at hand. */
 import pLimit from 'p-limit';
 import { OperationError } from '@holdfast/base';
-import { errorNumber, retryWhilePaused, ServerSession } from '@holdfast/mariadb';
+import { errorNumber, listDatabases, retryWhilePaused, ServerSession } from '@holdfast/mariadb';
 import type { Account } from '@holdfast/mariadb/accounts';
 import { quotedName } from '@holdfast/mariadb/sql';
 import { holdTable } from '@holdfast/mariadb/tables';
@@ -70,10 +70,13 @@ export class LocalSite implements SiteServer {
         ? await session.rows(`SELECT position FROM ${POSITION_TABLE}`)
         : [];
       if (set === null && row !== undefined) {
-        if (!this.#deps.role.isMember) await disablePastEvents(session, database);
+        if (!this.#deps.role.isMember) await disablePastEvents(session);
         await session.run(`DELETE FROM ${POSITION_TABLE}`);
       }
-      const tables = (await session.rows('SHOW TABLES')).flatMap((table) => Object.values(table));
+      const tables: unknown[] = [];
+      for (const name of await listDatabases(session, database))
+        for (const table of await session.rows(`SHOW TABLES FROM ${quotedName(name)}`))
+          tables.push(...Object.values(table));
       return {
         position: row && String(row['position']),
         isEmpty: tables.length === 0,
@@ -127,12 +130,12 @@ export class LocalSite implements SiteServer {
 }
 
 /** Only the server that ran a one-time event stores that it did. A member's agent does this itself. */
-async function disablePastEvents(session: ServerSession, database: string): Promise<void> {
+async function disablePastEvents(session: ServerSession): Promise<void> {
   await keepLocal(session, false);
-  for (const event of await readEvents(session, database)) {
+  for (const event of await readEvents(session)) {
     if (!event.isOver || event.status !== 'ENABLED') continue;
-    await writeStatus(session, database, { ...event, status: 'DISABLED' });
-    await reloadEvent(session, database, event.name);
+    await writeStatus(session, { ...event, status: 'DISABLED' });
+    await reloadEvent(session, event);
   }
 }
 

@@ -1,7 +1,8 @@
 /** Reads the tables of a data folder, whether its server runs, has stopped or has crashed. */
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tablesIn, tablesQuery, type TableFacts } from '@holdfast/mariadb/tables';
+import { storedDatabases } from '@holdfast/mariadb';
+import { allTablesQuery, tablesIn, type TableFacts } from '@holdfast/mariadb/tables';
 import { startTool, type ToolEnvironment } from '../programs/tools.ts';
 import { offlineServer } from '../programs/offline-server.ts';
 
@@ -21,6 +22,7 @@ export async function storedTables(
     const copy = join(scratch, 'data');
     const result = join(scratch, 'tables');
     await copyDefinitions(data, copy);
+    const tables = allTablesQuery(await storedDatabases(copy, database));
     const command = [
       ...offlineServer(copy, { ...environment, scratch }),
       '--bootstrap',
@@ -30,7 +32,7 @@ export async function storedTables(
     // If it exits before it has read this, `done` says why.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(
-      `SELECT JSON_OBJECT('name', name, 'engine', engine, 'hasKey', hasKey) FROM (${tablesQuery(database)}) found ` +
+      `SELECT JSON_OBJECT('name', name, 'engine', engine, 'hasKey', hasKey, 'other', other) FROM (${tables}) tables_found ` +
         "INTO OUTFILE '../tables' CHARACTER SET utf8mb4 FIELDS ESCAPED BY '';\n",
     );
     await done;

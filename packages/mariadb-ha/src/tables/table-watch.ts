@@ -3,13 +3,13 @@
  * rule out.
  */
 import { sleep } from '@holdfast/base';
-import type { ServerSession } from '@holdfast/mariadb';
+import { listDatabases, type ServerSession } from '@holdfast/mariadb';
 import type { SeveralServers } from '@holdfast/mariadb/options';
 import { hexText, quotedName } from '@holdfast/mariadb/sql';
 import {
+  allTablesQuery,
   changeRefusal,
   tablesIn,
-  tablesQuery,
   tableWarnings,
   type TableFacts,
 } from '@holdfast/mariadb/tables';
@@ -92,17 +92,18 @@ export class TableWatch {
   }
 
   async #resendMemoryTables(): Promise<void> {
-    const { connect, database, topology, isPrimary, others } = this.#deps;
+    const { connect, database: main, topology, isPrimary, others } = this.#deps;
     const tables = this.#tables.filter(({ engine }) => engine === 'MEMORY');
     if (topology() !== 'replication' || !isPrimary() || tables.length === 0) return this.#sent.clear();
     const replicas = ((await others?.()) ?? []).flatMap((state) =>
       state?.applies === true && state.life !== undefined ? [state.life] : [],
     );
-    for (const { name } of tables) {
-      if (replicas.every((run) => this.#sent.get(name)?.includes(run))) continue;
+    for (const { name, database = main } of tables) {
+      const key = `${database}.${name}`;
+      if (replicas.every((run) => this.#sent.get(key)?.includes(run))) continue;
       const session = await connect();
       await resendMemoryTable(session, database, name).finally(() => session.close());
-      this.#sent.set(name, replicas);
+      this.#sent.set(key, replicas);
     }
   }
 
@@ -110,7 +111,7 @@ export class TableWatch {
     const { connect, database, topology } = this.#deps;
     const session = await connect();
     try {
-      const tables = tablesIn(await session.rows(tablesQuery(database)));
+      const tables = tablesIn(await session.rows(allTablesQuery(await listDatabases(session, database))));
       // The primary needs it too, because it may become a replica without a restart.
       if (topology() === 'replication' && tables.some(({ engine }) => engine === 'MEMORY'))
         await tolerateMemoryTables(session);

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf, type Log } from '@holdfast/base';
-import { lockName } from '@holdfast/mariadb';
+import { isAnyDatabaseLocked } from '@holdfast/mariadb';
 import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import type { Queryable } from '@holdfast/mariadb/compare';
 import { hexText } from '@holdfast/mariadb/sql';
@@ -189,11 +189,8 @@ export class Comparer {
     const { probe, database, clock } = this.#deps;
     const { lease, survey } = this.#state;
     if (lease.wanted !== null) return false;
-    const isLocked = async (): Promise<boolean> => {
-      const [row] = await probe.rows(`SELECT IS_USED_LOCK(${hexText(lockName(database))}) AS holder`);
-      return (row?.['holder'] ?? null) !== null;
-    };
-    const isMigrating = clock() - survey.changedAt < TIMING.quiet || (await isLocked());
+    const isMigrating =
+      clock() - survey.changedAt < TIMING.quiet || (await isAnyDatabaseLocked(probe, database));
     this.#migratingSince = isMigrating ? (this.#migratingSince ?? clock()) : undefined;
     return isMigrating && clock() - (this.#migratingSince ?? 0) < TIMING.migrations;
   }

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import pLimit from 'p-limit';
 import * as z from 'zod';
 import { OperationError } from '@holdfast/base';
-import { readIfThere, writeFileSafely } from '@holdfast/base/files';
-import { errorNumber, type ServerSession } from '@holdfast/mariadb';
+import { isMissing, readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { errorNumber, storedDatabases, type ServerSession } from '@holdfast/mariadb';
 import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import {
   checksumOf,
@@ -52,8 +52,6 @@ export class OwnCopy {
   readonly session: ComparingSession;
   readonly marks: TableMarks;
   readonly #deps: OwnCopyDependencies;
-  /** Only these schemas are compared. An import's tables are, once they have been moved into the application's. */
-  readonly #schemas: readonly string[];
   readonly #file: string;
   readonly #described = new Map<string, ComparedTable>();
   #lineage: Promise<Lineage> | undefined;
@@ -63,10 +61,19 @@ export class OwnCopy {
 
   constructor(deps: OwnCopyDependencies) {
     this.#deps = deps;
-    this.#schemas = [deps.database, DRILL_SCHEMA];
     this.#file = join(deps.folder, 'compared-tables.json');
     this.session = new ComparingSession(deps.connect);
-    this.marks = new TableMarks(serverPaths(deps.folder).data, this.#schemas, deps.runId);
+    this.marks = new TableMarks(serverPaths(deps.folder).data, () => this.#schemas(), deps.runId);
+  }
+
+  /** Only these schemas are compared. An import's tables are, once they have been moved into the application's. */
+  async #schemas(): Promise<string[]> {
+    const { folder, database } = this.#deps;
+    const stored = await storedDatabases(serverPaths(folder).data, database).catch((error: unknown) => {
+      if (isMissing(error)) return [database];
+      throw error;
+    });
+    return [...stored, DRILL_SCHEMA];
   }
 
   readonly ask = ((question: Question): Promise<unknown> => {
@@ -142,7 +149,7 @@ export class OwnCopy {
   /** Returns the tables and sequences, ordered by their files. */
   async tables(session: Queryable = this.session): Promise<FiledTable[]> {
     const tables: FiledTable[] = [];
-    for (const schema of this.#schemas)
+    for (const schema of await this.#schemas())
       for (const table of await listTables(session, schema))
         tables.push({
           ...table,
@@ -195,7 +202,7 @@ export class OwnCopy {
     };
     for (const table of await this.tables())
       digests.push([nameOf(table), await tableDefinition(this.session, table).catch(unreadable)]);
-    for (const schema of this.#schemas)
+    for (const schema of await this.#schemas())
       for (const [object, digest] of await objectDefinitions(this.session, schema))
         digests.push([objectName(schema, object), digest]);
     return digests;

@@ -10,6 +10,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { shortDigest } from '@holdfast/base';
 import { isMissing } from '@holdfast/base/files';
+import { databaseFolder } from '@holdfast/mariadb';
 
 /** The mark of each table, by its file, such as `shop/orders`. */
 export type Marks = Readonly<Record<string, string>>;
@@ -28,14 +29,13 @@ interface Definition {
 
 export class TableMarks {
   readonly #data: string;
-  readonly #schemas: readonly string[];
+  readonly #schemas: () => Promise<readonly string[]>;
   readonly #runId: () => string | undefined;
   #known = new Map<string, { readonly stamp: string; readonly definition: Definition | undefined }>();
 
-  /** @param schemas names of letters, digits, `_` and `-`, of which MariaDB encodes only the last in a folder's name */
-  constructor(data: string, schemas: readonly string[], runId: () => string | undefined) {
+  constructor(data: string, schemas: () => Promise<readonly string[]>, runId: () => string | undefined) {
     this.#data = data;
-    this.#schemas = schemas.map((schema) => schema.replaceAll('-', '@002d'));
+    this.#schemas = async () => (await schemas()).map(databaseFolder);
     this.#runId = runId;
   }
 
@@ -54,7 +54,7 @@ export class TableMarks {
   /** Returns undefined if there is no such table. */
   async of(file: string): Promise<string | undefined> {
     const [schema = '', name = ''] = file.split('/');
-    for (const folder of this.#schemas.includes(schema) ? [schema, schema + RESERVED] : [])
+    for (const folder of (await this.#schemas()).includes(schema) ? [schema, schema + RESERVED] : [])
       for (const suffix of ['', RESERVED]) {
         const mark = await this.#read(join(this.#data, folder, `${name}${suffix}.frm`));
         if (mark !== undefined) return mark;
@@ -63,7 +63,7 @@ export class TableMarks {
   }
 
   async #files(): Promise<(readonly [file: string, path: string])[]> {
-    const folders = this.#schemas.flatMap((schema) => [schema, schema + RESERVED]);
+    const folders = (await this.#schemas()).flatMap((schema) => [schema, schema + RESERVED]);
     const lists = folders.map(async (folder) => {
       const names = await readdir(join(this.#data, folder)).catch(ifMissing([]));
       // The tables that an ALTER TABLE is building begin with `#sql`.

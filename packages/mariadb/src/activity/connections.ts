@@ -1,6 +1,6 @@
 /** Lists what a server's connections do, and works out who blocks whom. Pure. */
 import { defined } from '@holdfast/base';
-import { adminUser, migratorUser, serviceOf } from '../accounts.ts';
+import { adminUser, isMigratorUser, migratorUser, serviceOf } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { pausedStatement } from './lock-retry.ts';
 import { shapeInAnyMode, statementShape } from './statement-shape.ts';
@@ -126,7 +126,7 @@ function idleState(isInTransaction: boolean, hasLock: boolean): string {
 }
 
 function withoutPause(process: Process): Process {
-  const sql = process.user === migratorUser ? pausedStatement(process.sql) : undefined;
+  const sql = isMigratorUser(process.user) ? pausedStatement(process.sql) : undefined;
   return sql === undefined ? process : { ...process, sql, state: TABLE_WAIT };
 }
 
@@ -141,7 +141,7 @@ export function ownerOf(
 ): Pick<ServerConnection, 'owner' | 'isInternal'> {
   // The idle ledger waits in one long statement.
   if (user === migratorUser && sql === AWAIT_SUBMISSION) return { owner: 'holdfast', isInternal: true };
-  if (user === migratorUser)
+  if (isMigratorUser(user))
     return { owner: locks.some(isShellMark) ? 'shell' : 'migrator', isInternal: false };
   const isBackup = /^backup\b/i.test(sql) || locks.some(({ mode }) => BACKS_UP.test(mode));
   if (user === adminUser) return { owner: isBackup ? 'backup' : 'holdfast', isInternal: true };

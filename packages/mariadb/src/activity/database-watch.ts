@@ -28,7 +28,7 @@ const PROCESS_LIST = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms 
     AND p.user NOT IN ('system user', 'event_scheduler')`;
 
 /** A connection inside a trigger or routine shows the definer as its user, and the definer is the migrator. */
-const ACCOUNT_FILTER = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sleep'))";
+const ACCOUNT_FILTER = " AND (p.user IN (?) OR (p.user LIKE ? AND p.command <> 'Sleep'))";
 
 const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM information_schema.GLOBAL_STATUS
   WHERE variable_name IN
@@ -74,7 +74,7 @@ export class DatabaseWatch {
   async #sample(end: AbortSignal): Promise<ProcessListEntry[][]> {
     const samples: ProcessListEntry[][] = [];
     const [only, values] =
-      this.#accounts === undefined ? ['', []] : [ACCOUNT_FILTER, [this.#accounts, migratorUser]];
+      this.#accounts === undefined ? ['', []] : [ACCOUNT_FILTER, [this.#accounts, `${migratorUser}%`]];
     while (!end.aborted) {
       const rows = await this.#query<ProcessListRow>(`${PROCESS_LIST}${only}`, values);
       if (rows !== undefined)

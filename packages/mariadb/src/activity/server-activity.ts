@@ -1,6 +1,7 @@
 /** Reads and ends one server's connections with the administrator's account. An agent serves this, and on a machine the CLI runs it. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { databaseFolder, storedDatabases } from '../databases.ts';
 import { pollUntil, UserError } from '@holdfast/base';
 import type { Account } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
@@ -172,10 +173,14 @@ async function kill(session: ServerSession, id: number): ReturnType<ServerActivi
   };
 }
 
-/** Returns when a table or view of the database was last created or altered, in ms since the epoch. `TRUNCATE` does not count. */
-export async function schemaChangedAt(data: string, database: string): Promise<number> {
-  // This is how MariaDB writes a dash in a file name.
-  const folder = join(data, database.replaceAll('-', '@002d'));
+/** Returns when a table or view of any database was last created or altered, in ms since the epoch. `TRUNCATE` does not count. */
+export async function schemaChangedAt(data: string, main: string): Promise<number> {
+  const databases = await storedDatabases(data, main).catch(() => []);
+  const times = await Promise.all(databases.map((name) => lastDefinition(join(data, databaseFolder(name)))));
+  return Math.max(0, ...times);
+}
+
+async function lastDefinition(folder: string): Promise<number> {
   const files = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith('.frm'));
   const times = await Promise.all(
     files.map((name) =>

@@ -16,11 +16,22 @@ export function tablesQuery(database: string): string {
   );
 }
 
+/** Like `tablesQuery` for several databases, of which the first is the main one. The rows of the others also have `other`. */
+export function allTablesQuery(databases: readonly string[]): string {
+  return databases
+    .map(
+      (database, index) =>
+        `SELECT found.*, ${index === 0 ? 'NULL' : hexText(database)} AS other FROM (${tablesQuery(database)}) found`,
+    )
+    .join('\nUNION ALL ');
+}
+
 /** Converts the query's rows to tables, sorted by name. */
 export function tablesIn(rows: readonly Readonly<Record<string, unknown>>[]): TableFacts[] {
   return rows
-    .map(({ name, engine, hasKey }) => ({
+    .map(({ name, engine, hasKey, other }) => ({
       name: String(name),
+      ...(typeof other === 'string' && { database: other }),
       engine: String(engine),
       hasKey: Number(hasKey) === 1,
     }))

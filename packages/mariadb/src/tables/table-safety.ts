@@ -3,10 +3,12 @@
  * before a topology change and the agents all decide by this module. Pure.
  */
 import type { SeveralServers } from '../several-servers.ts';
-import { quotedName } from '../sql/quote.ts';
+import { qualifiedName, quotedName } from '../sql/quote.ts';
 
 export interface TableFacts {
   readonly name: string;
+  /** Set for a table outside the main database, where a message has to say so. */
+  readonly database?: string;
   /** The engine as the server spells it, such as `InnoDB` or `MEMORY`. */
   readonly engine: string;
   /** It has a primary key, or a unique key of NOT NULL columns that the server uses as one. */
@@ -41,10 +43,10 @@ export function engineRefusal(output: string): string | undefined {
 }
 
 export function tableProblems(
-  { name, engine, hasKey }: TableFacts,
+  { name, database, engine, hasKey }: TableFacts,
   topology: SeveralServers,
 ): TableProblem[] {
-  const table = quotedName(name);
+  const table = database === undefined ? quotedName(name) : qualifiedName({ schema: database, name });
   const problems: TableProblem[] = [];
   if (engine !== 'InnoDB')
     problems.push({

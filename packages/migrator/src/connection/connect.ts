@@ -33,9 +33,14 @@ const idleTimeoutSeconds = 30;
 
 /**
  * Connects. Aborting `signal` cuts the connection at any point, and otherwise the caller closes it with `disconnect`.
+ * @param socketPath replaces the URL's host and port
  * @throws UserError for a URL without a database, and OperationError if the server is unreachable or rejects the login
  */
-export async function connect(url: string, signal?: AbortSignal): Promise<DatabaseTarget> {
+export async function connect(
+  url: string,
+  signal?: AbortSignal,
+  socketPath?: string,
+): Promise<DatabaseTarget> {
   const { database, host, port } = parseConnectionUrl(url);
   if (database === undefined) {
     throw new UserError(`the database URL ${redacted(url)} names no database: add it after the last slash`);
@@ -44,7 +49,11 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Databa
   // We create the socket ourselves, because the driver's way of closing it waits for the other side.
   let socket: Socket | undefined;
   const stream = (): Socket => {
-    socket = openSocket({ host, port, keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true });
+    socket = openSocket(
+      socketPath === undefined
+        ? { host, port, keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true }
+        : { path: socketPath },
+    );
     return socket;
   };
   const cut = (): void => void socket?.destroy();

@@ -43,7 +43,9 @@ export class DumpDatabases {
     if (this.#requested === undefined || this.#found.has(this.#requested)) return;
     throw new DumpProblem(
       `the dump has no database "${toText(this.#requested)}". ` +
-        (this.#found.size === 0 ? 'It names none, so leave out --database' : `It has ${this.#names()}`),
+        (this.#found.size === 0
+          ? 'It names none, so leave out --database, or write --into in its place'
+          : `It has ${this.#names()}`),
     );
   }
 

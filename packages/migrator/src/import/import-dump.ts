@@ -30,7 +30,7 @@ import {
 } from './stored-objects.ts';
 import { removeSchemas, schemasOf, settle, switchTables, type Schemas } from './switch-schemas.ts';
 import { LEASE_TABLES } from './translator.ts';
-import { loadScripts, type Script } from './load-scripts.ts';
+import { loadScripts, type Scripts } from './load-scripts.ts';
 import {
   INITIAL_DATA,
   prepareForeignObjects,
@@ -41,7 +41,7 @@ import {
 export interface ImportOptions {
   readonly url: string;
   /** The file's bytes, compressed or not, or start-up scripts. */
-  readonly source: AsyncIterable<Buffer> | { readonly scripts: readonly Script[] };
+  readonly source: AsyncIterable<Buffer> | Scripts;
   /** What messages call the file. */
   readonly name: string;
   /** Whether the database may have content, which the dump then replaces. */
@@ -295,7 +295,7 @@ class Import {
   #read(session: ByteSession, settings: Omit<LoadOptions, 'text'>): Promise<Loaded> {
     const { source, name } = this.#options;
     return 'scripts' in source
-      ? loadScripts(session, source.scripts, settings, (file) => (this.#file = file ?? name))
+      ? loadScripts(session, source, settings, (file) => (this.#file = file ?? name))
       : loadDump(session, { ...settings, text: dumpText(source, this.#note) });
   }
 

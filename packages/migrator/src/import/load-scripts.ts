@@ -8,8 +8,16 @@ import { databasesWithTables } from './translator.ts';
 
 export interface Script {
   readonly name: string;
+  /** The database that is current at its start, if the file fills several and begins in another one. */
+  readonly beginsIn?: string | undefined;
   /** Returns the file's bytes, compressed or not. It is read twice, first only to find the application's database. */
   open(): AsyncIterable<Buffer>;
+}
+
+export interface Scripts {
+  readonly scripts: readonly Script[];
+  /** The application's other databases that get the same files, each in an import of its own. */
+  readonly siblings?: readonly string[];
 }
 
 /**
@@ -18,7 +26,7 @@ export interface Script {
  */
 export async function loadScripts(
   session: ByteSession,
-  scripts: readonly Script[],
+  { scripts, siblings = [] }: Scripts,
   options: Omit<LoadOptions, 'text'>,
   onFile: (name: string | undefined) => void,
 ): Promise<Loaded> {
@@ -33,11 +41,23 @@ export async function loadScripts(
   };
   const withTables: string[] = [];
   for (const file of scripts)
-    withTables.push(...(await databasesWithTables(splitDump(textOf(file), Number(packet), true), database)));
+    withTables.push(
+      ...(await databasesWithTables(
+        splitDump(textOf(file), Number(packet), true),
+        file.beginsIn ?? database,
+      )),
+    );
   onFile(undefined);
-  const script = new ScriptDatabases(database, withTables, note);
+  const script = new ScriptDatabases(
+    database,
+    withTables.filter((name) => !siblings.includes(name)),
+    note,
+  );
   const parts: Loaded[] = [];
-  for (const file of scripts) parts.push(await loadDump(session, { ...options, script, text: textOf(file) }));
+  for (const file of scripts) {
+    script.beginsIn = file.beginsIn;
+    parts.push(await loadDump(session, { ...options, script, text: textOf(file) }));
+  }
   onFile(undefined);
   return {
     rows: parts.reduce((sum, { rows }) => sum + rows, 0),

@@ -7,6 +7,8 @@ import { DumpProblem } from './dump-problem.ts';
 export class ScriptDatabases {
   /** The database that the script has named last. */
   current: string;
+  /** The database in which the next file begins, if that is not the own one. */
+  beginsIn: string | undefined;
   /** The names of what the scripts have created so far. */
   readonly objects: Set<string> = new Set();
   readonly #own: string;
@@ -36,7 +38,7 @@ export class ScriptDatabases {
 
   /** Each file has its own session. */
   begin(): this {
-    this.current = this.#own;
+    this.current = this.beginsIn ?? this.#own;
     return this;
   }
 

@@ -6,16 +6,21 @@ import { tableProblems, tablesIn, tablesQuery, type TableProblem } from '@holdfa
 import { withTarget } from '../connection/with-target.ts';
 import { readOwnTopology } from './own-topology.ts';
 
-/** @param named the topology to check for; the default is the server's own */
+/**
+ * @param named the topology to check for; the default is the server's own
+ * @param isQualified whether each table is named with its database
+ */
 export function checkTables(
   target: { readonly url: string; readonly signal: AbortSignal },
   named: SeveralServers | undefined,
+  isQualified = false,
 ): Promise<{ topology: SeveralServers; problems: TableProblem[] }> {
   return withTarget(target, async ({ connection, database }) => {
     const topology = named ?? (await readOwnTopology(connection));
     if (topology === undefined)
       throw new UserError('name the topology to check the tables for: --topology replication or galera');
     const [rows] = await connection.query<RowDataPacket[]>(tablesQuery(database));
-    return { topology, problems: tablesIn(rows).flatMap((table) => tableProblems(table, topology)) };
+    const tables = tablesIn(rows).map((table) => (isQualified ? { ...table, database } : table));
+    return { topology, problems: tables.flatMap((table) => tableProblems(table, topology)) };
   });
 }

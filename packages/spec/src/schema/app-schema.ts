@@ -7,7 +7,8 @@
  */
 import * as z from 'zod';
 import { backup } from './backup-schema.ts';
-import { database, ledger, migrations } from './database-schema.ts';
+import { database, ledger } from './database-schema.ts';
+import { migrations } from './migrations-schema.ts';
 import { environments } from './environment-schema.ts';
 import { jobs } from './job-schema.ts';
 import { maintenance, notify } from './operations-schema.ts';

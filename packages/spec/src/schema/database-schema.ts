@@ -1,7 +1,8 @@
-/** The schemas of `database`, `ledger` and `migrations`. */
+/** The schemas of `database` and `ledger`. */
 import * as z from 'zod';
-import { isFreeDatabaseName } from '@holdfast/mariadb/options';
+import { isApplicationDatabase, isFreeDatabaseName } from '@holdfast/mariadb/options';
 import type { SettingInFile } from '../database-settings.ts';
+import { additionalMigrations } from './migrations-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import {
@@ -46,18 +47,53 @@ const settingValue = z
     description: "The variable's value, as in an option file.",
   });
 
-const account = group('access and timeLimit', {
+/** The servers' start-up SQL lists them all on one line, whose length MariaDB limits. */
+const MOST_ADDITIONAL = 30;
+
+const DATABASE_NAME = /^[A-Za-z0-9_][A-Za-z0-9_-]*$/;
+
+/** A list that names some of the application's databases. */
+export const databaseNames = listOf(
+  text('the name of a database', { pattern: DATABASE_NAME, longest: 64 }).describe(
+    'The name of one database.',
+  ),
+  '[accounts]',
+  MOST_ADDITIONAL + 1,
+).min(1, { error: 'at least one database' });
+
+const initialData = listOf(filePath.describe('One file, which may be compressed.'), '[./init.sql]', 200)
+  .optional()
+  .describe('SQL files that `up` and `deploy` import into a new database, in this order.');
+
+const additionalName = text('a name of at most 40 letters, digits, _ and - that begins with a letter', {
+  pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,
+  longest: 40,
+}).refine(isApplicationDatabase, { error: 'another name, because MariaDB or Holdfast uses this one' });
+
+const additional = group('migrations, initialData and url', {
+  migrations: additionalMigrations
+    .optional()
+    .describe('Its schema migrations, like those of the main database.'),
+  initialData,
+  url: urlSource.optional(),
+}).describe('One additional database.');
+
+const account = group('access, timeLimit and databases', {
   access: z
     .enum(['read', 'write'], { error: 'read or write' })
     .describe('Whether the account only reads, or also inserts, updates and deletes rows.'),
   timeLimit: durationWithin('1s', '24h', '5m')
     .prefault('5m')
     .describe('How long one of its statements may run before the server aborts it.'),
+  databases: databaseNames.optional().describe('The databases that it reaches, by default the main one.'),
 }).describe('One account.');
 
-const login = group('secret, key', {
+const login = group('secret, key and databases', {
   secret: secretName.optional().describe('The Secret with the password. Without one, the password is empty.'),
   key: secretKey.optional().describe('The key inside that Secret.'),
+  databases: databaseNames
+    .optional()
+    .describe('Only the services with one of these databases get the login. By default, all do.'),
 })
   .refine(({ secret, key }) => (secret === undefined) === (key === undefined), {
     error: 'both secret and key, or {} for an empty password',
@@ -107,12 +143,18 @@ export const database = group('topology and more', {
       'When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.',
     ),
   name: text('a name of at most 64 letters, digits, _ and -, other than a system database', {
-    pattern: /^[A-Za-z0-9_][A-Za-z0-9_-]*$/,
+    pattern: DATABASE_NAME,
     longest: 64,
   })
     .refine(isFreeDatabaseName, { error: 'another name, because this one is a system database' })
     .optional()
     .describe('The database name, by default the application name with _ instead of -.'),
+  additional: mapOf(additionalName, additional, {
+    error: 'a map of databases, such as { accounts: {} }',
+    most: MOST_ADDITIONAL,
+  })
+    .optional()
+    .describe('Further databases on the same servers, by name. A service reaches those in its `databases`.'),
   memory: size('8Mi', '1024Gi', '128Mi').describe('The size of the InnoDB buffer pool.'),
   settings: mapOf(settingName, settingValue, {
     error: 'a map of MariaDB variables, such as { max_connections: 1000 }',
@@ -146,9 +188,7 @@ export const database = group('topology and more', {
     .describe(
       "Further logins that each pod's SQL proxy accepts on Kubernetes. They get the service's own account.",
     ),
-  initialData: listOf(filePath.describe('One file, which may be compressed.'), '[./init.sql]', 200)
-    .optional()
-    .describe('SQL files that `up` and `deploy` import into a new database, in this order.'),
+  initialData,
   upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
     .optional()
     .describe('The newer MariaDB series that may start on existing data, and convert it.'),
@@ -178,24 +218,3 @@ export const ledger = group('store', {
     .enum(['database'], { error: 'database' })
     .describe("Where the logs are stored, which is always the application's database."),
 });
-
-export const migrations = group('path, run, image, configMap', {
-  path: filePath.default('./migrations').describe('The folder of SQL files, such as V1__name.sql.'),
-  run: text('the command that migrates the database', { pattern: /\S/ })
-    .optional()
-    .describe('A migration command to run instead of SQL files, such as python manage.py migrate.'),
-  service: label
-    .optional()
-    .describe('The service whose environment and image the command uses, by default the first.'),
-  timeout: durationWithin('1s', '576h', '10m')
-    .optional()
-    .describe('How long the command may run before it is stopped and fails, by default without limit.'),
-  image: imageName.optional().describe('An image with the SQL files in /migrations, for Kubernetes.'),
-  configMap: objectName('the name of a ConfigMap')
-    .optional()
-    .describe('A ConfigMap with the SQL files as its keys, for Kubernetes.'),
-})
-  .refine(({ image, configMap }) => image === undefined || configMap === undefined, {
-    error: 'image or configMap, not both',
-  })
-  .meta({ not: { required: ['image', 'configMap'] } });

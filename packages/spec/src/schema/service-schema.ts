@@ -1,5 +1,6 @@
 /** The schema of one service. */
 import * as z from 'zod';
+import { databaseNames } from './database-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { processShape } from './process-schema.ts';
 import { resources } from './resources-schema.ts';
@@ -274,6 +275,11 @@ export const service = group('run, image and more', {
   databaseAccount: trueOrFalse
     .optional()
     .describe('With false, the service gets no database account and no DATABASE_ variables.'),
+  databases: databaseNames
+    .optional()
+    .describe(
+      'The databases that the service reaches, by default the main one. The first is in DATABASE_URL, and each other in NAME_DATABASE_URL.',
+    ),
   databaseProxy: trueOrFalse
     .optional()
     .describe(

@@ -120,15 +120,23 @@ function missingDatabase(key: 'migrations' | 'ledger'): RuleFinding {
 function checkMigrations({ migrations, database, services }: AppDraft): RuleFinding[] {
   if (migrations === undefined || migrations === null) return [];
   if (database === undefined) return [missingDatabase('migrations')];
+  return checkMigrationKeys(migrations, ['migrations'], Object.keys(services ?? {}));
+}
+
+/** @param names those of the services */
+export function checkMigrationKeys(
+  migrations: Partial<Record<'path' | 'run' | 'service' | 'timeout', unknown>>,
+  path: readonly ['migrations'] | readonly ['database', 'additional', string, 'migrations'],
+  names: readonly string[],
+): RuleFinding[] {
   const { run, service } = migrations;
   if (run === undefined)
-    return refused(migrations, ['migrations'], ['service', 'timeout'], 'it applies only to migrations.run');
-  const names = Object.keys(services ?? {});
+    return refused(migrations, path, ['service', 'timeout'], 'it applies only to migrations.run');
   return [
-    ...refused(migrations, ['migrations'], ['path'], 'migrations.run replaces migration files'),
+    ...refused(migrations, path, ['path'], 'migrations.run replaces migration files'),
     ...(typeof service !== 'string' || names.includes(service)
       ? []
-      : [unknownService(['migrations', 'service'], service, names)]),
+      : [unknownService([...path, 'service'], service, names)]),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** Checks that each `variable` and `template` names a variable that the service has on both platforms. Pure. */
 import { nearestName } from '@holdfast/base/text';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
+import { otherUrlVariables } from '../databases.ts';
 import { DATABASE_PARTS, getsDatabaseParts } from '../database-variables.ts';
 import type { App, Service } from '../model.ts';
 import { hasDatabaseAccount, ledgerAccessOf } from '../service-access.ts';
@@ -36,6 +37,7 @@ function holdfastVariables(app: App, service: Service): string[] {
     ...(database === undefined
       ? []
       : ['DATABASE_URL', ...(getsDatabaseParts(service) ? DATABASE_PARTS : [])]),
+    ...otherUrlVariables(service).map(([variable]) => variable),
     ...(hasSeveralServers(database) ? ['DATABASE_READ_URL'] : []),
     ...(ledger === undefined || ledgerAccessOf(service) === 'none' ? [] : ['LEDGER_URL']),
     ...layoutNames(service),

@@ -20,7 +20,7 @@ import {
   type Placement,
 } from './keep-results.ts';
 import { HAS_TEMPORARY_TABLES, TEMPORARY_TABLES } from './routines.ts';
-import { defaults, sequences, storedCode, unlimited } from './server-catalog.ts';
+import { defaults, sequencesOf, storedCode, unlimited } from './server-catalog.ts';
 
 const LOCKS =
   'SELECT DISTINCT CAST(LOCK_TYPE AS BINARY) FROM information_schema.METADATA_LOCK_INFO WHERE THREAD_ID = CONNECTION_ID()';
@@ -185,7 +185,7 @@ async function heldObjects({ server, state }: Placement): Promise<string | undef
 /** A sequence that cannot be read now may have a value too. */
 async function hasSequenceValues(server: ServerConnection): Promise<boolean> {
   try {
-    const values = (await sequences.of(server)).map((name) => `LASTVAL(${name})`);
+    const values = (await sequencesOf(server)).map((name) => `LASTVAL(${name})`);
     if (values.length === 0) return false;
     const [first] = await server.row(
       `SET STATEMENT lock_wait_timeout = 0 FOR SELECT COALESCE(${values.join(', ')}) LIMIT 1`,

@@ -24,10 +24,14 @@ const PATTERNS = {
   ...Object.fromEntries(Object.entries(READERS).map(([name, { source }]) => [name, source])),
 };
 
+/** The proxy reads each sequence with the caller's account, which would be refused one in another service's database. */
+const IS_CALLERS =
+  "EXISTS (SELECT 1 FROM mysql.db WHERE User = SUBSTRING_INDEX(USER(), '@', 1) AND BINARY TABLE_SCHEMA LIKE Db)";
+
 /** Returns the single-line statements that create them. Every account may call them. */
-export function proxyRoutinesSql(database: string): string[] {
-  const schema = hexText(database);
-  const sequences = `FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${schema} AND TABLE_TYPE = 'SEQUENCE'`;
+export function proxyRoutinesSql(databases: readonly string[]): string[] {
+  const schemas = `IN (${databases.map(hexText).join(', ')})`;
+  const sequences = `FROM information_schema.TABLES WHERE TABLE_SCHEMA ${schemas} AND TABLE_TYPE = 'SEQUENCE'`;
   const name = "CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')";
   // Only ROW forbids the change, and a server without a binary log has another format. No interruption can leave STATEMENT behind.
   const restore = 'SET SESSION binlog_format = former';
@@ -39,9 +43,9 @@ export function proxyRoutinesSql(database: string): string[] {
     restore,
   ];
   const bodies = {
-    [STORED_CODE]: storedCodeSql(schema, `EXISTS (SELECT 1 ${sequences})`),
+    [STORED_CODE]: storedCodeSql(schemas, `EXISTS (SELECT 1 ${sequences})`),
     [RESUME]: "SIGNAL SQLSTATE '45000'",
-    [SEQUENCES]: `SELECT CAST(${name} AS BINARY) ${sequences}`,
+    [SEQUENCES]: `SELECT CAST(${name} AS BINARY) ${sequences}${databases.length > 1 ? ` AND ${IS_CALLERS}` : ''}`,
     [TEMPORARY_TABLES]: `BEGIN ${attempt.join('; ')}; END`,
   };
   return Object.entries(bodies).flatMap(([procedure, body]) => [
@@ -51,12 +55,12 @@ export function proxyRoutinesSql(database: string): string[] {
 }
 
 /** Its rows name each pattern that some code has, with the procedure's name if it is one. */
-function storedCodeSql(schema: string, hasSequences: string): string {
+function storedCodeSql(schemas: string, hasSequences: string): string {
   const code = [
-    `SELECT ROUTINE_DEFINITION AS code, IF(ROUTINE_TYPE = 'PROCEDURE', LOWER(ROUTINE_NAME), '') AS called FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ${schema}`,
-    `SELECT ACTION_STATEMENT, '' FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = ${schema}`,
-    `SELECT VIEW_DEFINITION, '' FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ${schema}`,
-    `SELECT COLUMN_DEFAULT, '' FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${schema} AND COLUMN_DEFAULT NOT LIKE '''%' AND ${hasSequences}`,
+    `SELECT ROUTINE_DEFINITION AS code, IF(ROUTINE_TYPE = 'PROCEDURE', LOWER(ROUTINE_NAME), '') AS called FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA ${schemas}`,
+    `SELECT ACTION_STATEMENT, '' FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA ${schemas}`,
+    `SELECT VIEW_DEFINITION, '' FROM information_schema.VIEWS WHERE TABLE_SCHEMA ${schemas}`,
+    `SELECT COLUMN_DEFAULT, '' FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${schemas} AND COLUMN_DEFAULT NOT LIKE '''%' AND ${hasSequences}`,
   ].join(' UNION ALL ');
   const patterns = Object.entries({
     ...PATTERNS,

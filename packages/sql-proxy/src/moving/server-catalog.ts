@@ -99,10 +99,14 @@ export const defaults = new Shared(async (server): Promise<Defaults> => {
   };
 });
 
-/** The quoted names of the schema's sequences. */
-export const sequences = new Shared(async (server): Promise<string[]> =>
-  (await server.rows(unlimited(`CALL ${SEQUENCES}()`))).map(([name]) => name ?? ''),
-);
+const sequencesByUser = new Map<string, Shared<string[]>>();
+
+/** Returns the quoted names of the sequences that the connection's account can reach. */
+export function sequencesOf(server: ServerConnection): Promise<string[]> {
+  const ask = async (asked: ServerConnection): Promise<string[]> =>
+    (await asked.rows(unlimited(`CALL ${SEQUENCES}()`))).map(([name]) => name ?? '');
+  return sequencesByUser.getOrInsertComputed(server.user, () => new Shared(ask)).of(server);
+}
 
 export const storedCode = new Shared(
   async (server) => new StoredCode(await server.rows(unlimited(`CALL ${STORED_CODE}()`))),

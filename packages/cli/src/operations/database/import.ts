@@ -1,11 +1,16 @@
 /** Imports a dump into an application's database, and brings its migrations and its ledger up to date with the new data. */
-import { messageOf } from '@holdfast/base';
+import { messageOf, UserError } from '@holdfast/base';
 import { listed } from '@holdfast/base/text';
 import type { AppClient, Target } from '@holdfast/client';
-import { describeProgress } from '@holdfast/migrator';
+import { adviceFor } from '@holdfast/engine/status';
+import { describeProgress, waitForDatabase } from '@holdfast/migrator';
 import { importDump, type ImportOptions, type ImportReport } from '@holdfast/migrator/import';
+import { requireDatabase } from '@holdfast/spec';
 
-export type ImportRequest = Omit<ImportOptions, 'url' | 'signal' | 'hurried' | 'progress'>;
+export type ImportRequest = Omit<ImportOptions, 'url' | 'signal' | 'hurried' | 'progress'> & {
+  /** The application's database that gets the dump, by default the main one. */
+  readonly into?: string | undefined;
+};
 
 export interface ImportResult extends ImportReport {
   /** The `migrate` command that must come next, because the database has no history of the application's migrations. */
@@ -14,6 +19,9 @@ export interface ImportResult extends ImportReport {
   readonly diverged: readonly string[];
 }
 
+/** In ms. */
+const NEW_DATABASE_WAIT = 120_000;
+
 /** Throws like `importDump`. What fails after the import itself becomes a note. */
 export async function importDatabase(
   client: AppClient,
@@ -21,14 +29,27 @@ export async function importDatabase(
   target: Target,
 ): Promise<ImportResult> {
   const database = await client.database();
-  await using access = await database.access();
-  const { migrations, ledger } = access.app;
+  await using access = await database.access({ database: request.into });
+  const own = requireDatabase(access.app, request.into);
+  const { migrations } = own;
+  const ledger = own.isMain ? access.app.ledger : undefined;
+  // On a cluster, a database that has just been added reaches the servers a moment after the controller has published it.
+  if (!own.isMain)
+    await waitForDatabase(access.url, {
+      forAccount: true,
+      timeoutMs: NEW_DATABASE_WAIT,
+      signal: target.interrupted,
+      waiting: (missing) => target.notify(`waiting: ${missing}`),
+    });
   const report = await importDump({
     ...request,
     url: access.url,
     signal: target.interrupted,
     hurried: target.hurried,
     progress: (event) => target.notify(describeProgress(event)),
+  }).catch((error: unknown) => {
+    if (error instanceof UserError) error.message = adviceFor(own, error.message);
+    throw error;
   });
   if (request.dryRun === true) return { ...report, next: null, diverged: [] };
   const notes = [...report.notes];

@@ -6,10 +6,10 @@ import { messageOf, UserError } from '@holdfast/base';
 import { platformOf, type AppClient, type Target } from '@holdfast/client';
 import { awaitsInitialData } from '@holdfast/client/database';
 import { NotEmpty, type Script } from '@holdfast/migrator/import';
-import { initialDataOf } from '@holdfast/spec/parse';
+import { databasesOf, requireDatabase, type AppDatabase } from '@holdfast/spec';
 import { importDatabase, type ImportRequest, type ImportResult } from './import.ts';
 
-export type InitialDataRequest = Pick<ImportRequest, 'replace' | 'dryRun' | 'allowNoPrimaryKey'> & {
+export type InitialDataRequest = Pick<ImportRequest, 'replace' | 'dryRun' | 'allowNoPrimaryKey' | 'into'> & {
   /** Learns how many bytes have been read since the last call. Each file is read twice. */
   readonly onBytes?: (count: number) => void;
 };
@@ -17,39 +17,73 @@ export type InitialDataRequest = Pick<ImportRequest, 'replace' | 'dryRun' | 'all
 /**
  * Nothing else writes to a database that is held, so content in it is that of an import which was interrupted just before
  * it could end the hold, or one that the user has put there. Both are kept.
- * @returns undefined if the hold has ended without an import
+ * @returns the results of the databases that were filled. Without `into`, that is each one with `initialData`.
  * @throws like `importDatabase`, and the hold then stays
  */
 export async function importInitialData(
   client: AppClient,
   { onBytes, ...request }: InitialDataRequest,
   target: Target,
-): Promise<ImportResult | undefined> {
+): Promise<ImportResult[]> {
   const status = await client.status();
   const isHeld = awaitsInitialData(status) && request.dryRun !== true;
   const { app, folder } = await platformOf(target).ownFile(target);
-  const files = initialDataOf(app);
+  const chosen = request.into === undefined ? databasesOf(app) : [requireDatabase(app, request.into)];
+  const withFiles = chosen.filter(({ initialData }) => initialData !== undefined);
   if (status?.idle !== undefined) throw new UserError(`nothing can be imported, because ${status.idle}`);
-  const precedesMigrations = app.migrations !== undefined && app.migrations.run === undefined;
-  if (files.length === 0 && !isHeld) throw new UserError('database.initialData names no file');
-  const scripts = await Promise.all(files.map((name) => scriptAt(name, resolve(folder, name), onBytes)));
-  const run = (): Promise<ImportResult | undefined> =>
-    importDatabase(
-      client,
-      { ...request, precedesMigrations, name: 'database.initialData', source: { scripts } },
-      target,
-    ).catch((error: unknown) => (isHeld && error instanceof NotEmpty ? undefined : Promise.reject(error)));
-  const result = scripts.length === 0 ? undefined : await run();
-  if (isHeld) await (await client.database()).holdMigrationCommand(undefined);
-  return result;
+  if (withFiles.length === 0 && !isHeld) throw new UserError(`${keyOf(chosen[0])} names no file`);
+  if (withFiles.length > 1 && request.replace === true)
+    throw new UserError('several databases have initialData. Name the one to replace: --into NAME');
+  const results: ImportResult[] = [];
+  for (const database of withFiles) {
+    const { name: into, migrations, initialData = [] } = database;
+    const name = keyOf(database);
+    // A file that several databases list is one script with USE statements. It begins in the first of them.
+    const listing = (file: string): string[] =>
+      databasesOf(app)
+        .filter((one) => one.initialData?.some((other) => resolve(folder, other) === resolve(folder, file)))
+        .map((one) => one.name);
+    const scripts = await Promise.all(
+      initialData.map(async (file) => ({
+        ...(await scriptAt(file, name, folder, onBytes)),
+        beginsIn: listing(file)[0],
+      })),
+    );
+    const siblings = initialData.flatMap(listing).filter((other) => other !== into);
+    const precedesMigrations = migrations !== undefined && migrations.run === undefined;
+    try {
+      results.push(
+        await importDatabase(
+          client,
+          { ...request, into, precedesMigrations, name, source: { scripts, siblings } },
+          target,
+        ),
+      );
+    } catch (error) {
+      if (!isHeld || !(error instanceof NotEmpty)) throw error;
+    }
+  }
+  // With `into`, another database may still wait for its files.
+  const isComplete = withFiles.length === databasesOf(app).filter(({ initialData }) => initialData).length;
+  if (isHeld && isComplete) await (await client.database()).holdMigrationCommand(undefined);
+  return results;
 }
 
-async function scriptAt(name: string, path: string, onBytes: InitialDataRequest['onBytes']): Promise<Script> {
+function keyOf(database: AppDatabase | undefined): string {
+  return `${database?.isMain === false ? database.keyPrefix : 'database.'}initialData`;
+}
+
+async function scriptAt(
+  name: string,
+  key: string,
+  folder: string,
+  onBytes: InitialDataRequest['onBytes'],
+): Promise<Script> {
+  const path = resolve(folder, name);
   const stats = await stat(path).catch((error: unknown) => {
-    throw new UserError(`database.initialData: cannot read ${name}: ${messageOf(error)}`);
+    throw new UserError(`${key}: cannot read ${name}: ${messageOf(error)}`);
   });
-  if (!stats.isFile())
-    throw new UserError(`database.initialData: ${name} is not a file. List each SQL file, in order`);
+  if (!stats.isFile()) throw new UserError(`${key}: ${name} is not a file. List each SQL file, in order`);
   return {
     name,
     async *open() {

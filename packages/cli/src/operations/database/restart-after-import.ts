@@ -1,13 +1,15 @@
 /** Replaces the instances after an import, because they may have cached the data that it replaced. */
 import { OperationError, pollUntil } from '@holdfast/base';
 import { describeProblems, type AppClient, type Target } from '@holdfast/client';
-import { servicesWithAccount } from '@holdfast/spec';
+import { databaseNamesOf, mainDatabaseName, servicesWithAccount } from '@holdfast/spec';
 import { isDecided } from '../readiness.ts';
 
 /** Returns the services to restart. One that speaks TCP, such as a cache, may keep its only copy of something in memory. */
-export async function databaseClients(client: AppClient): Promise<string[]> {
-  return servicesWithAccount(await client.definition())
-    .filter(({ isTcp }) => isTcp !== true)
+export async function databaseClients(client: AppClient, database?: string): Promise<string[]> {
+  const app = await client.definition();
+  const replaced = database ?? mainDatabaseName(app);
+  return servicesWithAccount(app)
+    .filter((service) => service.isTcp !== true && databaseNamesOf(app, service).includes(replaced))
     .map(({ name }) => name);
 }
 

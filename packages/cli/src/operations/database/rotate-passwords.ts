@@ -1,7 +1,7 @@
 /** Rotates the database's passwords and its servers' certificate without downtime. */
 import { pollUntil, UserError } from '@holdfast/base';
 import type { AppClient, Target } from '@holdfast/client';
-import { userOfLogin } from '@holdfast/client/database';
+import { loginOf } from '@holdfast/client/database';
 import type { AppStatus, InstanceStatus } from '@holdfast/engine/status';
 import { isDeclaredUser } from '@holdfast/mariadb/accounts';
 import { hasDatabaseAccount } from '@holdfast/spec';
@@ -38,7 +38,7 @@ export async function rotatePasswords(
 /** Gives an account of `database.accounts` a new password, which ends its connections. No service restarts. */
 export async function rotateLogin(client: AppClient, login: string): Promise<void> {
   const app = await client.definition();
-  const user = userOfLogin(app, login);
+  const { user } = loginOf(app, { login });
   if (!isDeclaredUser(user))
     throw new UserError(
       `${login} is not in database.accounts. To rotate the services' passwords, omit --login`,

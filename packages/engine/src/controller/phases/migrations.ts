@@ -1,6 +1,8 @@
+import { listed } from '@holdfast/base/text';
 import type { ComparisonStatus } from '@holdfast/mariadb-ha/status';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
+import { hasMigrationCommand } from '@holdfast/spec';
 import type { InstanceState } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
@@ -29,13 +31,14 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
 
 /** A client imports the data as soon as it sees this reason. */
 function awaitInitialData(input: PhaseInput): PhasePlan<never> {
-  return wait(isDatabaseReady(input) ? AWAITS_INITIAL_DATA : 'wait for the database');
+  return wait(isDatabaseReady(input) ? AWAITS_INITIAL_DATA : databaseWait(input));
 }
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
   const { active, latest } = input.desired;
   const isNew = active !== latest || hasNewRecreateRequest(input.desired);
   const isDue = (isNew || servingOf(input.desired).idle !== undefined) && !isDatabaseHeld(input);
+  if (isNew && input.observed.database.lacks !== undefined) return wait(databaseWait(input));
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
   if (isDue && serversMayDiffer(input)) return wait('wait until the database servers have the same values');
@@ -51,7 +54,7 @@ const TELLING_ROWS = 10_000;
  */
 function serversMayDiffer({ desired, observed }: PhaseInput): boolean {
   const { comparison, members = [] } = observed.database;
-  if (desired.latest.app.migrations?.run === undefined || comparison === undefined) return false;
+  if (!hasMigrationCommand(desired.latest.app) || comparison === undefined) return false;
   const isUp = (server: string): boolean =>
     members.some(({ id, state }) => id === server && state === 'ready');
   return awaitsComparison(comparison, isUp);
@@ -68,9 +71,12 @@ function awaitsComparison(comparison: ComparisonStatus, isUp: (server: string) =
  * version may also depend on the new settings.
  */
 function isDatabaseHeld({ desired, observed }: PhaseInput): boolean {
-  const { trial, hasNewSettings = false, waitsForZones = false } = observed.database;
+  const { trial, hasNewSettings = false, waitsForZones = false, lacks } = observed.database;
   return (
-    hasNewSettings || waitsForZones || (trial !== undefined && hasSeveralServers(desired.latest.app.database))
+    hasNewSettings ||
+    waitsForZones ||
+    lacks !== undefined ||
+    (trial !== undefined && hasSeveralServers(desired.latest.app.database))
   );
 }
 
@@ -102,13 +108,20 @@ function wait(reason: string): PhasePlan<never> {
 }
 
 function isDatabaseReady({ observed: { database } }: PhaseInput): boolean {
-  return database.state === 'ready' && database.hasNewSettings !== true;
+  return database.state === 'ready' && database.hasNewSettings !== true && database.lacks === undefined;
+}
+
+function databaseWait({ observed: { database } }: PhaseInput): string {
+  const { state, lacks } = database;
+  return state === 'ready' && lacks
+    ? `wait until the primary has created ${listed(lacks)}`
+    : 'wait for the database';
 }
 
 /** Returns the reason why the set cannot be run yet. */
 function blockerOf(set: string, input: PhaseInput): string | undefined {
   const { migrations } = input.observed;
-  if (!isDatabaseReady(input)) return 'wait for the database';
+  if (!isDatabaseReady(input)) return databaseWait(input);
   if (migrations.set === set) return undefined;
   // An idle application's active version has never run here, so it has no contract to wait for.
   if (migrations.state !== 'running')

@@ -4,9 +4,10 @@ import type { AppSpec } from '@holdfast/spec';
 import type { AppObject } from '../../platform/observe/kinds.ts';
 import { requireAppType } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
-import { withDeployedImages, withMigrationsImage } from './built-images.ts';
+import { withDeployedImages, withMigrationsImages } from './built-images.ts';
 import type { ClusterFile } from './cluster-file.ts';
-import { migrationsForImage } from './migration-files.ts';
+import { migrationsForImages, type ImageMigrations } from './migration-files.ts';
+import { migrationsIn } from './written-migrations.ts';
 
 /** Returns undefined if the file's App does not exist. */
 export async function deployedSpec(
@@ -21,6 +22,7 @@ export async function deployedSpec(
 
 export async function asDeployed(file: ClusterFile, deployed: AppSpec | undefined): Promise<ClusterFile> {
   const completed = withDeployedImages(file, deployed);
-  if ((await migrationsForImage(file)) === undefined) return completed;
-  return withMigrationsImage(completed, deployed?.migrations?.image);
+  const imageOf = ({ additional }: ImageMigrations): string | undefined =>
+    migrationsIn(deployed, additional)?.image;
+  return withMigrationsImages(completed, await migrationsForImages(file), imageOf);
 }

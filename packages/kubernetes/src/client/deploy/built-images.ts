@@ -3,6 +3,7 @@ import { UserError } from '@holdfast/base';
 import type { AppSpec } from '@holdfast/spec';
 import type { ClusterFile } from './cluster-file.ts';
 import { mapServices } from './map-services.ts';
+import { withMigrationKeys } from './written-migrations.ts';
 import { architectureIn, onArchitecture } from './images/node-platform.ts';
 
 /** The image of a service in a preview, while its digest is unknown. */
@@ -30,16 +31,17 @@ export function withImages(
   return { ...file, spec: { ...secrets, ...file.spec, services } };
 }
 
-/** Makes the migrations come from an image, and not from a ConfigMap. Without `built`, it is not built yet. */
-export function withMigrationsImage(file: ClusterFile, built: string | undefined): ClusterFile {
-  const { app, spec } = file;
-  if (app.migrations === undefined) return file;
-  const image = built ?? UNBUILT;
-  return {
-    ...file,
-    app: { ...app, migrations: { ...app.migrations, image } },
-    spec: { ...spec, migrations: { ...spec.migrations, image } },
-  };
+/** Makes these migrations come from images, and not from ConfigMaps. An image that `imageOf` lacks is not built yet. */
+export function withMigrationsImages<Built extends { readonly additional: string | undefined }>(
+  file: ClusterFile,
+  built: readonly Built[],
+  imageOf: (one: Built) => string | undefined,
+): ClusterFile {
+  const spec = built.reduce(
+    (before, one) => withMigrationKeys(before, one.additional, { image: imageOf(one) ?? UNBUILT }),
+    file.spec,
+  );
+  return { ...file, spec };
 }
 
 /** Keeps what an earlier deploy has added to the App. */

@@ -5,13 +5,14 @@ import type { Manifest } from '../../platform/objects/manifest.ts';
 import type { AppRef } from '../app-access.ts';
 import { withoutBuilds } from './built-images.ts';
 import type { ClusterFile } from './cluster-file.ts';
-import { migrationFilesMap, migrationsFolder, readMigrationFiles } from './migration-files.ts';
+import { migrationFilesMap, migrationsFolders, readMigrationFiles } from './migration-files.ts';
 import { packServiceFiles } from './service-files.ts';
+import { withMigrationKeys } from './written-migrations.ts';
 
 export interface Bundle {
   readonly ref: AppRef;
   readonly spec: AppSpec;
-  /** The ConfigMap with the migration files, and the Secrets with the services' files. */
+  /** The ConfigMaps with the migration files, and the Secrets with the services' files. */
   readonly files: readonly Manifest[];
 }
 
@@ -20,15 +21,15 @@ export async function bundleOf(file: ClusterFile, namespace: string): Promise<Bu
   const { app, spec: written, folder } = file;
   const ref = { namespace, name: app.name };
   const { services, secrets } = await packServiceFiles(ref, withoutBuilds(written.services), folder);
-  const spec = { ...written, services };
-  const migrations = migrationsFolder(file);
-  if (migrations === undefined) return { ref, spec, files: secrets };
-  const map = migrationFilesMap(ref, await readMigrationFiles(migrations));
-  return {
-    ref,
-    spec: { ...spec, migrations: { ...spec.migrations, configMap: map.metadata.name } },
-    files: [map, ...secrets],
-  };
+  let spec: AppSpec = { ...written, services };
+  // Databases with the same files share a ConfigMap.
+  const maps = new Map<string, Manifest>();
+  for (const { additional, folder: path } of migrationsFolders(file)) {
+    const map = migrationFilesMap(ref, await readMigrationFiles(path));
+    maps.set(map.metadata.name, map);
+    spec = withMigrationKeys(spec, additional, { configMap: map.metadata.name });
+  }
+  return { ref, spec, files: [...maps.values(), ...secrets] };
 }
 
 /** Returns the App resource as it is sent. */

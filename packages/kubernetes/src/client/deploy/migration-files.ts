@@ -7,10 +7,12 @@ import { basename, join, resolve } from 'node:path';
 import { UserError } from '@holdfast/base';
 import { textDecoder } from '@holdfast/base/files';
 import { placeholderFile, readMigrations } from '@holdfast/migrator/files';
+import { migratedDatabases } from '@holdfast/spec';
 import { digest, manifest, type Manifest } from '../../platform/objects/manifest.ts';
 import { labelsOf } from '../../platform/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
 import type { ClusterFile } from './cluster-file.ts';
+import { migrationsIn } from './written-migrations.ts';
 
 /** The maximum size of all files together, in bytes. A Kubernetes object is limited to 1 MiB. */
 const MOST_BYTES = 900_000;
@@ -21,18 +23,34 @@ export const FILES_PART = 'migration-files';
 /** The files that a cluster needs, by name. */
 export type MigrationContents = Readonly<Record<string, Buffer>>;
 
-/** Returns undefined unless `deploy` has to bring the migration files to the cluster. */
-export function migrationsFolder({ app: { migrations }, folder }: ClusterFile): string | undefined {
-  if (migrations === undefined) return undefined;
-  const { image, configMap, run, path } = migrations;
-  return (image ?? configMap ?? run) === undefined ? resolve(folder, path) : undefined;
+export interface MigrationsFolder {
+  /** It is undefined for the main database. */
+  readonly additional: string | undefined;
+  readonly folder: string;
 }
 
-/** Returns the migrations if they do not fit a ConfigMap. @throws UserError when the folder is missing or invalid */
-export async function migrationsForImage(file: ClusterFile): Promise<MigrationContents | undefined> {
-  const folder = migrationsFolder(file);
-  const contents = folder === undefined ? {} : await readContents(folder);
-  return whyNoConfigMap(contents) === undefined ? undefined : contents;
+/** Returns the folders whose files `deploy` has to bring to the cluster. */
+export function migrationsFolders({ app, spec, folder }: ClusterFile): MigrationsFolder[] {
+  return migratedDatabases(app).flatMap(({ name, isMain, migrations: { path } }) => {
+    const additional = isMain ? undefined : name;
+    const { image, configMap, run } = migrationsIn(spec, additional) ?? {};
+    return (image ?? configMap ?? run) === undefined ? { additional, folder: resolve(folder, path) } : [];
+  });
+}
+
+export interface ImageMigrations extends Pick<MigrationsFolder, 'additional'> {
+  readonly contents: MigrationContents;
+}
+
+/** Returns the migrations that do not fit a ConfigMap. @throws UserError when a folder is missing or invalid */
+export async function migrationsForImages(file: ClusterFile): Promise<ImageMigrations[]> {
+  const all = await Promise.all(
+    migrationsFolders(file).map(async ({ additional, folder }) => ({
+      additional,
+      contents: await readContents(folder),
+    })),
+  );
+  return all.filter(({ contents }) => whyNoConfigMap(contents) !== undefined);
 }
 
 /** @throws UserError when the folder is missing, or a file is invalid or does not fit a ConfigMap */

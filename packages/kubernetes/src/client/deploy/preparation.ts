@@ -6,14 +6,14 @@ import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import { RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
-import type { AppSpec } from '@holdfast/spec';
+import { migratedDatabases, type AppSpec } from '@holdfast/spec';
 import type { Node } from '../../platform/observe/kinds.ts';
 import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';
 import { tryApply } from './apply-app.ts';
 import { asDeployed } from './as-deployed.ts';
-import { pullSecretName, withImages, withMigrationsImage } from './built-images.ts';
+import { pullSecretName, withImages, withMigrationsImages } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
 import { refuseOldPods } from '../cluster-versions.ts';
@@ -38,7 +38,7 @@ import {
   usableNodes,
 } from './images/node-platform.ts';
 import { publicationRefusal } from './images/registry-exposure.ts';
-import type { MigrationContents } from './migration-files.ts';
+import type { ImageMigrations } from './migration-files.ts';
 import { planPullSecrets, type PullSecret } from './pull-secrets.ts';
 
 export interface Preparation {
@@ -58,8 +58,8 @@ interface Inputs {
   readonly target: Target;
   readonly cluster: Cluster;
   readonly file: ClusterFile;
-  /** The migrations, if they need an image. */
-  readonly migrations: MigrationContents | undefined;
+  /** The migrations that need an image. */
+  readonly migrations: readonly ImageMigrations[];
   readonly mayCopyLogin: boolean;
   readonly mayPublish: boolean;
   /** Overrides fields that other managers have set in the App. */
@@ -82,7 +82,7 @@ export async function planPreparation(
   // Files that cannot be sent are reported before any build.
   const unbuilt = withImages(file, () => undefined);
   await bundleOf(
-    inputs.migrations === undefined ? unbuilt : withMigrationsImage(unbuilt, undefined),
+    withMigrationsImages(unbuilt, inputs.migrations, () => undefined),
     namespace,
   );
   await requirePrerequisites({ client, namespace, app: file.app }, target.notify);
@@ -137,8 +137,11 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const ofNamespace = await namespaceSteps(cluster);
   await tryUnbuilt(inputs, destination.live, controller, ofNamespace);
   const services = await serviceImages(file, platform, target.env);
-  const ofMigrations = migrations && migrationsImage(file.app.name, migrations, platform, target.env);
-  const images = [...services, ...(ofMigrations ? [ofMigrations] : []), ...own];
+  const ofMigrations = migrations.map(({ additional, contents }) => ({
+    additional,
+    image: migrationsImage(file.app.name, contents, platform, target.env),
+  }));
+  const images = [...services, ...ofMigrations.map(({ image }) => image), ...own];
   const references = await findImages(store, images);
   const missing = images.filter((image) => !references.has(image));
   const refusal = publicationRefusal(
@@ -177,7 +180,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
         withImages(file, imageOf, pulls.has(secrets.app)),
         selectsNodes ? architecture : undefined,
       );
-      return ofMigrations ? withMigrationsImage(built, references.get(ofMigrations)) : built;
+      return withMigrationsImages(built, ofMigrations, ({ image }) => references.get(image));
     },
   };
 }
@@ -254,11 +257,12 @@ function pullSecretsOf(
   images: readonly DesiredImage[],
   installsController: boolean,
 ): Partial<Record<'app' | 'controller', PullSecret>> {
-  const { name, services, migrations, database, imagePullSecrets } = file.app;
+  const { name, services, database, imagePullSecrets } = file.app;
+  const migrations = migratedDatabases(file.app).map((one) => one.migrations);
   const own = ['holdfast', 'holdfast-database'].flatMap((one) =>
     [ownTag(platform), version()].map((tag) => taggedName(store, { name: one, tag })),
   );
-  const named = [...services, migrations, database].map((part) => valueAt(part, 'image'));
+  const named = [...services, ...migrations, database].map((part) => valueAt(part, 'image'));
   const isNamed = file.spec.imagePullSecrets !== undefined;
   const app = {
     namespace: cluster.namespace,

@@ -4,9 +4,10 @@ import { orUndefined, UserError, valueAt } from '@holdfast/base';
 import type { AppSpec, Service } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
 import { mapServices } from './map-services.ts';
+import { migrationsIn, withMigrationKeys } from './written-migrations.ts';
 import type { PastRelease } from '../../platform/state/config-map-state-store.ts';
 
-/** This name stands for the migrations' image, in place of a service's name. */
+/** This name stands for the migrations' image, in place of a service's name. `migrations.NAME` is that of an additional database. */
 const MIGRATIONS = 'migrations';
 
 /**
@@ -23,10 +24,11 @@ export function withImages(spec: AppSpec, images: Readonly<Record<string, string
           own === name ? { ...service, image } : service,
         ),
       };
-    if (name === MIGRATIONS && spec.migrations?.image !== undefined)
-      return { ...before, migrations: { ...before.migrations, image } };
+    const [first, additional] = name.split('.');
+    if (first === MIGRATIONS && migrationsIn(spec, additional)?.image !== undefined)
+      return withMigrationKeys(before, additional, { image });
     throw new UserError(
-      name === MIGRATIONS
+      first === MIGRATIONS
         ? 'the migrations come from no image here; change the files, then: holdfast deploy'
         : `there is no service "${name}"; there are ${services.join(', ')}`,
     );
@@ -55,13 +57,20 @@ export function replacedServices(spec: AppSpec, past: AppSpec): Service[] {
  * needs.
  */
 export function rollbackBlocker(
-  past: Pick<AppSpec, 'migrations'>,
-  { spec, status }: { readonly spec: Pick<AppSpec, 'migrations'>; readonly status: unknown },
+  past: Pick<AppSpec, 'migrations' | 'database'>,
+  { spec, status }: { readonly spec: Pick<AppSpec, 'migrations' | 'database'>; readonly status: unknown },
 ): string | undefined {
-  if (isDeepStrictEqual(past.migrations, spec.migrations)) return undefined;
   const contract = (key: string): unknown => valueAt(status, MIGRATIONS, 'contract', key);
   if (contract('state') !== 'applied') return undefined;
   const files = contract('files');
+  // The file of an additional database is named after it.
+  const databaseOf = (file: unknown): string | undefined =>
+    Object.keys(spec.database?.additional ?? {}).find((name) => String(file).startsWith(`${name}/`));
+  const contracted = Array.isArray(files) && files.length > 0 ? files.map(databaseOf) : [undefined];
+  const isNeeded = (name: string | undefined): boolean =>
+    (name === undefined || past.database?.additional?.[name] !== undefined) &&
+    !isDeepStrictEqual(migrationsIn(past, name), migrationsIn(spec, name));
+  if (!contracted.some(isNeeded)) return undefined;
   return (
     `${Array.isArray(files) ? files.join(', ') : 'its contract'} is applied, so the previous release can no longer work. ` +
     'Restore it in a new migration, or roll forward with a release that fixes the active version'

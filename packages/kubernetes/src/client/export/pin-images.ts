@@ -1,6 +1,7 @@
 /** Gives every image of a spec its digest, from the file, the deployed App or its pods, in that order. Pure. */
 import { isMap, UserError, valueAt } from '@holdfast/base';
 import type { AppSpec } from '@holdfast/spec';
+import { migrationsIn, withMigrationKeys, writtenMigrations } from '../deploy/written-migrations.ts';
 import type { Deployed } from './deployed-images.ts';
 
 /** A map with an image: a service, one of its extra containers, the migrations or the database. */
@@ -55,13 +56,14 @@ export function pinImages(written: AppSpec, holdfastImage: string | undefined, d
 }
 
 /** Marks the migrations as an image that `deploy` builds, so that they are pinned like a service with `build`. */
-export function withBuiltMigrations(spec: AppSpec): AppSpec {
-  const migrations = { ...spec.migrations, build: {} };
-  return { ...spec, migrations };
+export function withBuiltMigrations(spec: AppSpec, additional?: string): AppSpec {
+  const keys = { ...migrationsIn(spec, additional), build: {} };
+  return withMigrationKeys(spec, additional, keys);
 }
 
 /** Returns the maps that have an `image` or a `build`, by their dotted path. */
-function imageOwners({ services, migrations, database }: AppSpec): Map<string, ImageOwner> {
+function imageOwners(spec: AppSpec): Map<string, ImageOwner> {
+  const { services, database } = spec;
   const owners = new Map<string, ImageOwner>();
   const add = (path: string, owner: ImageOwner | undefined): void => {
     if (owner !== undefined && (owner.image ?? owner.build) !== undefined) owners.set(path, owner);
@@ -76,7 +78,7 @@ function imageOwners({ services, migrations, database }: AppSpec): Map<string, I
         add(`services.${name}.podPatch.spec.${key}.${index}`, isMap(container) ? container : undefined);
     }
   }
-  add('migrations', migrations);
+  for (const { path, migrations } of writtenMigrations(spec)) add(path, migrations);
   add('database', database);
   return owners;
 }

@@ -31,7 +31,8 @@ export function logSources({ metadata, status }: Pod): LogSource[] {
     started: hasStarted(container),
     running: container.state?.running !== undefined,
   });
-  const beside = status?.initContainerStatuses?.filter(({ name }) => name !== SILENT_CONTAINER) ?? [];
+  const beside =
+    status?.initContainerStatuses?.filter(({ name }) => !name.startsWith(SILENT_CONTAINER)) ?? [];
   return [
     ...beside.map((container) => source(container, `${pod}/${container.name}`)),
     ...(status?.containerStatuses ?? []).map((container) => source(container, pod)),

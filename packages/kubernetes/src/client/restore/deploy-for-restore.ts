@@ -5,7 +5,7 @@ import { UserError } from '@holdfast/base';
 import { targetFlags, type Target } from '@holdfast/client';
 import { keepCredentials, type RebuildRequest } from '@holdfast/client/backup';
 import { RESOURCE_TYPES } from '@holdfast/kube';
-import type { App } from '@holdfast/spec';
+import { migratedDatabases, type App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
 import { ANNOTATIONS } from '../../platform/objects/names.ts';
 import type { AppObject } from '../../platform/observe/kinds.ts';
@@ -84,9 +84,10 @@ export async function annotate({ client, ref }: ClusterApp, name: string, value:
 
 /** `deploy` does not upload a ConfigMap that the file names, and no instance of the copy would start without it. */
 async function copyMigrations({ cluster: { client, ref }, app, original }: Destination): Promise<void> {
-  const name = app.migrations?.configMap;
-  const found = name && (await client.get(RESOURCE_TYPES.ConfigMap, { namespace: original, name }));
-  if (found) await uploadFiles(client, { ...found, metadata: { namespace: ref.namespace, name } });
+  for (const name of migratedDatabases(app).flatMap(({ migrations }) => migrations.configMap ?? [])) {
+    const found = await client.get(RESOURCE_TYPES.ConfigMap, { namespace: original, name });
+    if (found) await uploadFiles(client, { ...found, metadata: { namespace: ref.namespace, name } });
+  }
 }
 
 function requireCopy({ cluster: { ref }, live, copyOf }: Destination, hold: string | undefined): void {

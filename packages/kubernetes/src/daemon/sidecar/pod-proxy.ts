@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { Log } from '@holdfast/base';
 import { LIVE_PATH, respondWhenLive } from '@holdfast/base/liveness';
-import { migratorUser } from '@holdfast/mariadb/accounts';
+import { isMigratorUser } from '@holdfast/mariadb/accounts';
 import { passwordHashes, Routes, SqlProxy } from '@holdfast/sql-proxy';
 import { remoteUpdates } from '@holdfast/sql-proxy/agent';
 import { sendReport, VERSION_LENGTH } from '@holdfast/sql-proxy/statistics';
@@ -56,7 +56,7 @@ export async function serveSqlProxy(
   try {
     // Migrations take locks that are local to one server, so they never spread.
     for (const port of [PORTS.proxyWrites, hostPort ?? []].flat())
-      await proxy.listen(direct.user === migratorUser ? 'primary' : 'writes', PROXY_HOST, port);
+      await proxy.listen(isMigratorUser(direct.user) ? 'primary' : 'writes', PROXY_HOST, port);
     await proxy.listen('reads', PROXY_HOST, PORTS.proxyReads);
     // The pod's postStart hook waits for this port, so it comes last.
     await once(metrics.listen(PORTS.proxyMetrics), 'listening');

@@ -5,7 +5,7 @@ import type { App } from '@holdfast/spec';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { MIGRATED_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
-import { migrationCommand } from '../objects/command-job.ts';
+import { runsMigrationCommand } from '../objects/migration-sources.ts';
 import { namesOf } from '../objects/names.ts';
 import { generatedValues } from '../objects/service-environment.ts';
 import { conditionOf, time, type ConfigMap, type Job } from '../observe/kinds.ts';
@@ -25,7 +25,7 @@ export function backupNoteSteps(input: NotesInput): ClusterUpkeepStep[] {
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).backup });
   if (app?.backup === undefined || map === undefined) return [];
   const notes = defined({
-    [MIGRATED_KEY]: migrationCommand(app) && commandEnd(input),
+    [MIGRATED_KEY]: runsMigrationCommand(app) ? commandEnd(input) : undefined,
     [SECRETS_LOST_KEY]: hasLostSecrets(input) && secretsLostAt(map, now) === undefined ? now : undefined,
   });
   const changed = Object.entries(notes)

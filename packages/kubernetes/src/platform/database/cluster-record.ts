@@ -16,7 +16,7 @@ import {
   type DataStamp,
 } from '@holdfast/mariadb-ha/server';
 import { EVENT_HOLD_FILE, eventHoldOf } from '@holdfast/mariadb-ha/settings';
-import type { App } from '@holdfast/spec';
+import { migratedDatabases, type App } from '@holdfast/spec';
 import { recordMap } from '../observe/observe-settings.ts';
 import type { ClusterUpkeepStep } from '../upkeep.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
@@ -123,7 +123,10 @@ function appHadDatabase(input: RecordInput): boolean {
   // A spec that has just switched from an external database can be active before its own server has run, but in that
   // case a record exists.
   return (
-    recordMap(input.view, input) === undefined && hasOwnDatabase(active) && active?.migrations !== undefined
+    recordMap(input.view, input) === undefined &&
+    hasOwnDatabase(active) &&
+    active !== undefined &&
+    migratedDatabases(active).length > 0
   );
 }
 

@@ -47,7 +47,7 @@ export class DatabaseWrites {
       await this.#patchClaim(name, desired);
     else if (object === 'Job') await this.#createPreflightJob(name, desired, active);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).record)
-      await this.#publishSettings(desired);
+      await this.#publishSettings(desired, active);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && change !== undefined)
       await this.#changeLease(change);
     else return false;
@@ -120,8 +120,8 @@ export class DatabaseWrites {
     });
   }
 
-  async #publishSettings({ app }: ClusterResolvedApp): Promise<void> {
-    const next = settingsChange(app, this.#input.view, this.#ref);
+  async #publishSettings(desired: ClusterResolvedApp, active: ClusterResolvedApp): Promise<void> {
+    const next = settingsChange({ desired, active }, this.#input.view, this.#ref);
     if (next !== undefined) await this.#input.client.replace(next);
   }
 

@@ -27,10 +27,11 @@ export const fetchAgentReport: FetchAgentReport = async (address) => {
   const url = `http://${inUrl(address)}:${PORTS.state}/state`;
   const state = await fetchPodState(url, agentStateSchema, { timeoutMs: ANSWER_TIMEOUT_MS });
   const volume = state?.volume;
-  const filling =
+  const ofVolume =
     volume && shouldGrow(volume) ? { size: volume.size, warnings: volumeWarnings(volume) } : undefined;
   if (state === undefined) return undefined;
-  const { stamp, mismatch, problem, eventHold } = state;
+  const { stamp, mismatch, problem, eventHold, databaseWarnings } = state;
+  const filling = databaseWarnings === undefined ? ofVolume : { ...ofVolume, databaseWarnings };
   return { stamp, mismatch, problem, eventHold, filling };
 };
 

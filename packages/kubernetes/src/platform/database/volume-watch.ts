@@ -1,14 +1,16 @@
-/** Polls the agents of an application's database servers, in the background, for how full their volumes are. */
+/** Polls the agents of an application's database servers, in the background, for how full their volumes are and what they hold. */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep, untilTick } from '@holdfast/base';
 
 const INTERVAL_MS = 10_000;
 
-/** It exists only for a volume that is full enough to grow, and changes only with a whole percent. */
+/** It exists only for a volume that is full enough to grow or has a warning, and changes only with a whole percent. */
 export interface FillingVolume {
-  /** The size of the file system, in bytes. */
-  readonly size: number;
-  readonly warnings: readonly string[];
+  /** The size of the file system in bytes, if it is full enough to grow. */
+  readonly size?: number;
+  readonly warnings?: readonly string[];
+  /** About databases that could not be created, or that the file no longer names. */
+  readonly databaseWarnings?: readonly string[];
 }
 
 /** By the address of the pod. */

@@ -10,7 +10,8 @@ import type { Secret } from '../observe/kinds.ts';
 import type { EarlierVersions } from '../routers/earlier-versions.ts';
 import { onOneNode } from '../volumes/one-node.ts';
 import { volumeObjects } from '../volumes/volume-claims.ts';
-import type { MigrationFiles } from './injected-containers.ts';
+import { migrationFilesOf, type FilesByDatabase } from './migration-sources.ts';
+import { migratorLogin, urlSource, type SecretKey } from './url-keys.ts';
 import { backupObjects, type Provisioning } from './backup-objects.ts';
 import { databaseObjects } from './database-objects.ts';
 import { stableServices } from './host-names.ts';
@@ -22,7 +23,7 @@ import type { Images } from './container-settings.ts';
 import { routerObjects } from './router-objects.ts';
 import { routingStructure } from './routing-structure.ts';
 import { secretObjects } from './secrets.ts';
-import { MIGRATOR_KEY, secretsOf, urlSource, type SecretKey } from './service-environment.ts';
+import { secretsOf } from './service-environment.ts';
 import { fileObjects } from './service-mounts.ts';
 import { userObjectDigests, type FindUserObject, type UserObject } from './user-objects.ts';
 import {
@@ -61,7 +62,7 @@ export interface RenderContext extends PolicyContext {
    */
   readonly isActive: boolean;
   /** The migration files of the active release. */
-  readonly activeFiles?: MigrationFiles | undefined;
+  readonly activeFiles?: FilesByDatabase | undefined;
   /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
   readonly serving?: Serving;
@@ -92,7 +93,7 @@ export interface RenderContext extends PolicyContext {
  */
 export function foundationLayer(app: App, context: RenderContext): DesiredObject[] {
   const input = { app, ...context };
-  const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], context));
+  const revision = digest(secretValues([urlSource(app, migratorLogin(app))], context));
   return [
     ...networkPolicies(app, context),
     ...stableServices(app, context),
@@ -152,19 +153,12 @@ export function revisionHashes(app: App, context: RenderContext): Record<string,
   );
 }
 
-/** Returns the location of the migration files, or undefined if there are none. */
-export function migrationSource({ migrations }: App): MigrationFiles | undefined {
-  if (migrations?.image !== undefined) return { image: migrations.image };
-  return migrations?.configMap === undefined ? undefined : { configMap: migrations.configMap };
-}
-
 export function userObjectsIn({ secret, configMap }: RenderContext): FindUserObject {
   return (kind, name) => (kind === 'Secret' ? secret(name) : configMap(name));
 }
 
 function inputOf(app: App, service: Service, context: RenderContext): ServiceInput {
   const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased, deleteData } = context;
-  const files = migrationSource(app);
   const held = isHeld(service, context.serving ?? {});
   const input: ServiceInput = {
     app,
@@ -183,7 +177,7 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
       ...app.imagePullSecrets,
       ...userObjectDigests(service, userObjectsIn(context)),
     ]),
-    added: { images: context.images, ...(files === undefined ? {} : { files }) },
+    added: { images: context.images, files: migrationFilesOf(app) },
   };
   return { ...unlessWaiting(input, context), ...defined({ kept: deployedPodTemplate(input, context) }) };
 }

@@ -29,7 +29,8 @@ import {
 } from './manifest.ts';
 import { ANNOTATIONS, databaseServers, labelsOf, namesOf, SECRET_LABEL, selectorOf } from './names.ts';
 import { podMetadata, podSpec } from './pod.ts';
-import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
+import { databaseUrl } from './service-environment.ts';
+import { MIGRATOR_KEY } from './url-keys.ts';
 import { LIVE_PORT, ownLiveness } from './own-probes.ts';
 
 export type Provisioning = 'near the pod' | 'anywhere' | 'never';
@@ -262,7 +263,7 @@ function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodS
               .join(' '),
           },
           { name: 'NODE_OPTIONS', value: '--max-semi-space-size=2' },
-          databaseUrl(app, MIGRATOR_KEY),
+          databaseUrl(app),
           ...credentialKeys(backup.to).flatMap((key) =>
             credentials === undefined
               ? []

@@ -4,10 +4,11 @@
  */
 import { defined, shortDigest } from '@holdfast/base';
 import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from '@holdfast/engine/platform';
-import type { App, Service } from '@holdfast/spec';
+import { migratingService, requireDatabase, type App, type AppDatabase, type Service } from '@holdfast/spec';
 import { withFilledVolumes } from '../volumes/fill-volumes.ts';
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
-import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
+import { jobAnnotations } from './migration-job.ts';
+import { labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
 import { NOT_CONSOLIDATED, seconds } from './container-settings.ts';
 import { containerEnvironment } from './service-environment.ts';
@@ -17,14 +18,16 @@ import type { SidecarImage } from './sidecar.ts';
 export interface MigrationJobCommand {
   readonly run: string;
   readonly service: Service;
+  readonly database: AppDatabase;
 }
 
-/** Migration files from an image or a ConfigMap take precedence. The command then only runs on a machine. */
-export function migrationCommand({ migrations, services }: App): MigrationJobCommand | undefined {
-  const { run, service: name = services[0]?.name, image, configMap } = migrations ?? {};
-  const service = services.find((candidate) => candidate.name === name);
-  if (run === undefined || service === undefined || (image ?? configMap) !== undefined) return undefined;
-  return { run, service };
+export function migrationCommand(
+  app: App,
+  database: AppDatabase = requireDatabase(app),
+): MigrationJobCommand | undefined {
+  const { run } = database.migrations ?? {};
+  const service = migratingService(app, database);
+  return run === undefined || service === undefined ? undefined : { run, service, database };
 }
 
 /** The hash names the Job, so another order would run the command again. */
@@ -38,9 +41,10 @@ const INPUTS_ORDER: KeyOrder = {
  * Returns the hash that stands in for a migration set. Holdfast cannot know what the command will do, so the hash
  * covers the command and its inputs.
  */
-export function commandSetOf(app: App, { run, service }: MigrationJobCommand): string {
+export function commandSetOf(app: App, { run, service, database }: MigrationJobCommand): string {
   // A Job that has timed out is not restarted, so changing the timeout must create a new Job.
-  const limit = app.migrations?.timeout === undefined ? [] : [app.migrations.timeout];
+  const limit = database.migrations?.timeout === undefined ? [] : [database.migrations.timeout];
+  const where = database.isMain ? [] : [database.name];
   const { workingDir, user, runAsRoot, envFrom, files, volumes, placement } = service;
   const inputs = withSortedKeys(
     defined({ workingDir, user, runAsRoot, envFrom, files, volumes }),
@@ -51,7 +55,15 @@ export function commandSetOf(app: App, { run, service }: MigrationJobCommand): s
   );
   const environment = withSortedKeys(containerEnvironment(app, asMigrator(service)), VARIABLES_ORDER);
   return shortDigest(
-    JSON.stringify([run, service.image, environment, app.database?.topology, ...limit, ...settings]),
+    JSON.stringify([
+      run,
+      service.image,
+      environment,
+      app.database?.topology,
+      ...limit,
+      ...settings,
+      ...where,
+    ]),
   );
 }
 
@@ -70,14 +82,14 @@ export interface CommandJobInput {
 }
 
 export function commandJob({ app, command, images, namespace, owner }: CommandJobInput): Manifest {
-  const { run, service } = command;
+  const { run, service, database } = command;
   const set = commandSetOf(app, command);
-  const timeout = app.migrations?.timeout;
+  const timeout = database.migrations?.timeout;
   const labels = labelsOf(app.name, 'migrations');
   const about: ManifestMeta = {
     namespace,
     labels,
-    annotations: { [ANNOTATIONS.template]: set },
+    annotations: jobAnnotations(set, database),
     ...(owner === undefined ? {} : { owner }),
   };
   // Kubernetes expands `$(NAME)` in this command, which released files may rely on.

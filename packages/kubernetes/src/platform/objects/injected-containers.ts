@@ -3,12 +3,19 @@
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import { SET_VARIABLES } from '@holdfast/migrator/files';
-import { hasDatabaseAccount, type App, type Service } from '@holdfast/spec';
+import {
+  databaseNamesOf,
+  hasDatabaseAccount,
+  mainDatabaseName,
+  type App,
+  type Service,
+} from '@holdfast/spec';
 import { CONTAINER_SECURITY, OWN_SECURITY, ownResources, type Images } from './container-settings.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
-import { ACTIVE_SET_KEY, databaseUrl } from './service-environment.ts';
+import { databaseUrl } from './service-environment.ts';
 import { instanceSidecar, type PodAddition } from './sidecar.ts';
+import { activeSetKey, type Login } from './url-keys.ts';
 
 /** The location of the migration files. */
 export type MigrationFiles =
@@ -18,8 +25,8 @@ export type MigrationFiles =
 
 export interface InjectedContainerOptions {
   readonly images: Images;
-  /** Absent without migrations. */
-  readonly files?: MigrationFiles;
+  /** By database. It is absent without migrations. */
+  readonly files?: Readonly<Record<string, MigrationFiles>>;
 }
 
 /** The name of the init container that waits for the migrations. */
@@ -32,39 +39,44 @@ const MEBIBYTE = 1024 ** 2;
 export function injectedContainers(
   app: App,
   service: Service,
-  { images, files }: InjectedContainerOptions,
+  { images, files = {} }: InjectedContainerOptions,
 ): PodAddition {
-  const migrations =
-    app.database === undefined || files === undefined || !hasDatabaseAccount(service)
-      ? { initContainers: [], volumes: [] }
-      : waitForMigrations(app, service, images, files);
-  const sidecar = instanceSidecar(app, service, images);
+  const own: readonly string[] = hasDatabaseAccount(service) ? databaseNamesOf(app, service) : [];
+  const waits = Object.entries(files)
+    .filter(([database]) => own.includes(database))
+    .map(([database, source]) => waitForMigrations(app, { account: service.name, database }, images, source));
+  const scratch = { initContainers: [], volumes: waits.length === 0 ? [] : [SCRATCH_VOLUME] };
+  const parts: PodAddition[] = [...waits, scratch, instanceSidecar(app, service, images)];
   return {
-    initContainers: [...migrations.initContainers, ...sidecar.initContainers],
-    volumes: [...migrations.volumes, ...sidecar.volumes],
+    initContainers: parts.flatMap(({ initContainers }) => initContainers),
+    volumes: parts.flatMap(({ volumes }) => volumes),
   };
 }
 
-/** Provides the migration files in a volume called `migrations`. */
-export function migrationFiles(files: MigrationFiles, pullPolicy: string): PodAddition {
+/**
+ * Provides the migration files in a volume called `migrations`.
+ * @param suffix tells the volumes and containers of several databases apart
+ */
+export function migrationFiles(files: MigrationFiles, pullPolicy: string, suffix = ''): PodAddition {
+  const name = `migrations${suffix}`;
   if ('configMap' in files)
     return {
       initContainers: [],
-      volumes: [{ name: 'migrations', configMap: { name: files.configMap } }],
+      volumes: [{ name, configMap: { name: files.configMap } }],
     };
   return {
     initContainers: [
       {
-        name: 'migration-files',
+        name: `migration-files${suffix}`,
         image: files.image,
         imagePullPolicy: pullPolicy,
         command: ['cp', '-r', `${FILES_FOLDER}/.`, '/files/'],
-        volumeMounts: [{ name: 'migrations', mountPath: '/files' }],
+        volumeMounts: [{ name, mountPath: '/files' }],
         resources: ownResources(10, 16 * MEBIBYTE, 64 * MEBIBYTE),
         securityContext: { ...CONTAINER_SECURITY, readOnlyRootFilesystem: true },
       },
     ],
-    volumes: [{ name: 'migrations', emptyDir: {} }],
+    volumes: [{ name, emptyDir: {} }],
   };
 }
 
@@ -74,6 +86,7 @@ export function migratorContainer(
   args: readonly string[],
   images: Images,
   env: EnvVar[],
+  suffix = '',
 ): Container {
   return {
     name,
@@ -82,7 +95,7 @@ export function migratorContainer(
     args: [...args, '--folder', FILES_FOLDER],
     env,
     volumeMounts: [
-      { name: 'migrations', mountPath: FILES_FOLDER, readOnly: true },
+      { name: `migrations${suffix}`, mountPath: FILES_FOLDER, readOnly: true },
       { name: 'scratch', mountPath: '/tmp' },
     ],
     resources: ownResources(50, 64 * MEBIBYTE, 512 * MEBIBYTE),
@@ -93,19 +106,29 @@ export function migratorContainer(
 
 export const SCRATCH_VOLUME: Volume = { name: 'scratch', emptyDir: {} };
 
-function waitForMigrations(app: App, service: Service, images: Images, files: MigrationFiles): PodAddition {
-  const source = migrationFiles(files, images.pullPolicy);
-  const active = { name: namesOf(app.name).urls, key: ACTIVE_SET_KEY, optional: true };
+function waitForMigrations(app: App, login: Login, images: Images, files: MigrationFiles): PodAddition {
+  const { database } = login;
+  // A container's name has no capital letter or underscore, and ends with a letter or a digit.
+  const label = database.toLowerCase().replaceAll('_', '-').replace(/-$/, '-0');
+  const suffix = database === mainDatabaseName(app) ? '' : `-${label}`;
+  const source = migrationFiles(files, images.pullPolicy, suffix);
+  const active = { name: namesOf(app.name).urls, key: activeSetKey(app, database), optional: true };
   const env = [
-    databaseUrl(app, service.name),
+    databaseUrl(app, login),
     { name: SET_VARIABLES.own, value: digest(files) },
     { name: SET_VARIABLES.active, valueFrom: { secretKeyRef: active } },
   ];
   return {
     initContainers: [
       ...source.initContainers,
-      migratorContainer(WAIT_CONTAINER, ['migrate', 'wait', '--through-failures'], images, env),
+      migratorContainer(
+        WAIT_CONTAINER + suffix,
+        ['migrate', 'wait', '--through-failures'],
+        images,
+        env,
+        suffix,
+      ),
     ],
-    volumes: [...source.volumes, SCRATCH_VOLUME],
+    volumes: source.volumes,
   };
 }

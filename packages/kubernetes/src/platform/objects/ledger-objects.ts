@@ -22,7 +22,7 @@ import {
   spread,
   type Images,
 } from './container-settings.ts';
-import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
+import { databaseUrl, wildcardAddress } from './service-environment.ts';
 import { ownLiveness } from './own-probes.ts';
 
 export interface LedgerInput {
@@ -105,7 +105,7 @@ function pod(app: App, images: Images, host: string, lacksZones: boolean | undef
         imagePullPolicy: images.pullPolicy,
         args: ['ledger', 'serve'],
         env: [
-          databaseUrl(app, MIGRATOR_KEY),
+          databaseUrl(app),
           { name: 'PORT', value: String(PORTS.ledger) },
           { name: 'HOST', value: host },
           podFieldVariable('INSTANCE', 'metadata.name'),

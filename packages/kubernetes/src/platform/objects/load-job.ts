@@ -6,7 +6,7 @@ import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
 import { jobSpec, type PodOptions } from './pod.ts';
 import { OWN_SECURITY, ownResources } from './container-settings.ts';
-import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
+import { databaseUrl } from './service-environment.ts';
 
 /** The folder at which the Secret is mounted. */
 export const LOAD_FOLDER = '/var/run/holdfast-load';
@@ -77,7 +77,7 @@ function loadPod({ app, name, image, pullPolicy }: LoadJobInput): PodOptions {
         args: ['load'],
         env: [
           { name: 'HOLDFAST_LOAD_FOLDER', value: LOAD_FOLDER },
-          ...(app.database === undefined ? [] : [databaseUrl(app, MIGRATOR_KEY)]),
+          ...(app.database === undefined ? [] : [databaseUrl(app)]),
         ],
         ports: [{ name: 'calls', containerPort: PORTS.state, protocol: 'TCP' }],
         resources: ownResources(100, 128 * MEBIBYTE, 1024 * MEBIBYTE),

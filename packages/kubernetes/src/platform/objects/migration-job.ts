@@ -1,5 +1,6 @@
 /** The Jobs that apply a migration set, one for each phase. A Job is named after its set and never modified. Pure. */
 import { hasSeveralServers } from '@holdfast/mariadb/options';
+import type { NamedDatabase } from '@holdfast/engine/platform';
 import type { App } from '@holdfast/spec';
 import {
   migrationFiles,
@@ -15,6 +16,7 @@ import { migratorEnvironment } from './service-environment.ts';
 
 export interface MigrationJobInput {
   readonly app: App;
+  readonly database: NamedDatabase;
   readonly files: MigrationFiles;
   readonly images: Images;
   readonly namespace: string;
@@ -40,9 +42,17 @@ const RESOURCES = ownResources(50, 192 * 1024 ** 2, 768 * 1024 ** 2);
  * Returns the hash of what a Job applies and where. Changing from one server to several keeps the data, so it keeps the
  * hash.
  */
-export function migrationSetOf({ database }: App, files: MigrationFiles): string {
+export function migrationSetOf(
+  { database }: App,
+  { name, isMain }: NamedDatabase,
+  files: MigrationFiles,
+): string {
   const topology = hasSeveralServers(database) ? 'single' : database?.topology;
-  return digest([files, topology]);
+  return digest([files, topology, ...(isMain ? [] : [name])]);
+}
+
+export function jobAnnotations(set: string, { name, isMain }: NamedDatabase): Record<string, string> {
+  return { [ANNOTATIONS.template]: set, ...(!isMain && { [ANNOTATIONS.database]: name }) };
 }
 
 /** The file from which Kubernetes reads a container's termination message. */
@@ -57,15 +67,15 @@ function argumentsOf(extent: JobExtent): string[] {
 }
 
 export function migrationJob(input: MigrationJobInput): Manifest {
-  const { app, files, images, namespace, owner, extent, contracts = [] } = input;
-  const set = migrationSetOf(app, files);
+  const { app, database, files, images, namespace, owner, extent, contracts = [] } = input;
+  const set = migrationSetOf(app, database, files);
   const labels = labelsOf(app.name, 'migrations');
   const source = migrationFiles(files, images.pullPolicy);
   const about: ManifestMeta = {
     namespace,
     labels,
     annotations: {
-      [ANNOTATIONS.template]: set,
+      ...jobAnnotations(set, database),
       ...(extent === 'contract' ? { [ANNOTATIONS.phase]: extent } : {}),
       ...(contracts.length === 0 ? {} : { [ANNOTATIONS.contracts]: JSON.stringify(contracts) }),
     },
@@ -86,7 +96,12 @@ export function migrationJob(input: MigrationJobInput): Manifest {
         initContainers: source.initContainers,
         containers: [
           {
-            ...migratorContainer('migrate', argumentsOf(extent), images, migratorEnvironment(app)),
+            ...migratorContainer(
+              'migrate',
+              argumentsOf(extent),
+              images,
+              migratorEnvironment(app, database.name),
+            ),
             resources: RESOURCES,
           },
         ],

@@ -1,5 +1,5 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
-import { migratorUser } from '@holdfast/mariadb/accounts';
+import { isMigratorUser } from '@holdfast/mariadb/accounts';
 import { DEFAULT_PORT, isMultiPrimary, SQL_PROXY_PORTS, STATEFUL_PORTS, type App } from '@holdfast/spec';
 
 /** The label on every object of an application. */
@@ -18,6 +18,8 @@ export const ARCHITECTURE_LABEL = 'kubernetes.io/arch';
 export const ANNOTATIONS = {
   /** On pods and Deployments: the revision hash. */
   template: 'holdfast.dev/template',
+  /** On a migration Job: its database, unless that is the main one. */
+  database: 'holdfast.dev/database',
   /** On a contract Job: the value `contract`. */
   phase: 'holdfast.dev/phase',
   /** On a contract Job: its file names as JSON, if they were known. The pod that reported them may be deleted. */
@@ -111,7 +113,7 @@ export const SIDECAR_NAMES = { stateful: 'drain', proxyOnly: 'holdfast-proxy' } 
 
 /** Returns the port on which an account writes. Migrations take locks that are local to one server, so they never spread. */
 export function writePort({ database }: App, user: string): number {
-  return user === migratorUser && isMultiPrimary(database) ? PORTS.databasePrimary : PORTS.database;
+  return isMigratorUser(user) && isMultiPrimary(database) ? PORTS.databasePrimary : PORTS.database;
 }
 
 export interface ObjectNames {

@@ -4,19 +4,14 @@
  */
 import { instanceCount } from '@holdfast/engine/watchers';
 import { RESOURCE_TYPES } from '@holdfast/kube';
-import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
-import type { App } from '@holdfast/spec';
-import {
-  foundationLayer,
-  migrationSource,
-  routerLayer,
-  serviceLayer,
-  type RenderContext,
-} from './application-objects.ts';
+import { adminUser, declaredUser, migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
+import { databasesOf, mainDatabaseName, type App } from '@holdfast/spec';
+import { foundationLayer, routerLayer, serviceLayer, type RenderContext } from './application-objects.ts';
 import { accountsSecret } from './database-objects.ts';
 import { ownerOf, type Manifest } from './manifest.ts';
-import { commandJob, migrationCommand } from './command-job.ts';
+import { commandJob } from './command-job.ts';
 import { migrationJob } from './migration-job.ts';
+import { clusterMigrations } from './migration-sources.ts';
 import { CONTROLLER_NAMESPACE } from './names.ts';
 import type { Images } from './container-settings.ts';
 import type { Secret } from '../observe/kinds.ts';
@@ -35,8 +30,6 @@ const UID = '00000000-0000-0000-0000-000000000000';
  */
 export function renderedObjects(app: App, { namespace, images }: OfflineRenderOptions): Manifest[] {
   const context = offlineContext(app, { namespace, images });
-  const files = app.database === undefined ? undefined : migrationSource(app);
-  const command = app.database === undefined ? undefined : migrationCommand(app);
   const { owner } = context;
   const objects = [
     ...foundationLayer(app, context),
@@ -45,10 +38,13 @@ export function renderedObjects(app: App, { namespace, images }: OfflineRenderOp
   ];
   return [
     ...objects.map(({ manifest }) => manifest).map(withoutValues),
-    ...(files === undefined
-      ? []
-      : [migrationJob({ app, files, images, namespace, owner, extent: 'everything' })]),
-    ...(command === undefined ? [] : [commandJob({ app, command, images, namespace, owner })]),
+    ...clusterMigrations(app).map((database) => {
+      const { files, command } = database;
+      const about = { app, images, namespace, owner };
+      return files === undefined
+        ? commandJob({ ...about, command })
+        : migrationJob({ ...about, database, files, extent: 'everything' });
+    }),
   ];
 }
 
@@ -76,7 +72,7 @@ function accounts(app: App, name: string): Secret {
   const declared = (app.database?.topology === 'external' ? undefined : app.database?.accounts) ?? [];
   const users = [
     adminUser,
-    migratorUser,
+    ...databasesOf(app).map((one) => migratorOf(one.name, mainDatabaseName(app))),
     ...declared.map(declaredUser),
     ...app.services.map((service) => serviceUser(service.name)),
   ];

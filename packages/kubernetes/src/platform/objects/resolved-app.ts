@@ -6,7 +6,7 @@ import type { ResolvedApp } from '@holdfast/engine/platform';
 import type { KubeObject } from '@holdfast/kube';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
-import { MIGRATOR_KEY, proxyKey, REPLICAS_KEY } from './service-environment.ts';
+import { isMigratorKey } from './url-keys.ts';
 
 export interface ClusterResolvedApp extends ResolvedApp {
   readonly objects: readonly DesiredObject[];
@@ -69,11 +69,7 @@ function withStillUsed(desired: readonly DesiredObject[], active: readonly Desir
 function withKeysOf(desired: DesiredObject, used: DesiredObject | undefined): DesiredObject {
   if (used === undefined || used === desired || desired.manifest.kind !== 'Secret') return desired;
   const next = dataOf(desired);
-  const own = Object.fromEntries(
-    [MIGRATOR_KEY, proxyKey(MIGRATOR_KEY), REPLICAS_KEY].flatMap((key) =>
-      key in next ? [[key, next[key]]] : [],
-    ),
-  );
+  const own = Object.fromEntries(Object.entries(next).filter(([key]) => isMigratorKey(key)));
   return { ...desired, manifest: { ...desired.manifest, data: { ...next, ...dataOf(used), ...own } } };
 }
 

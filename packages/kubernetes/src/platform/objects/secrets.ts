@@ -9,24 +9,32 @@ import type { OwnerReference } from '@holdfast/kube';
 import { eraseToken } from '@holdfast/ledger/service';
 import { connectionUrl } from '@holdfast/mariadb';
 import { GROUP_CERTIFICATE, heartbeatUser, PASSWORD_BYTES, replicaUser } from '@holdfast/mariadb-ha/accounts';
-import { adminUser, declaredUser, migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
+import { adminUser, declaredUser, migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
-import { servicesWithAccount, type App } from '@holdfast/spec';
+import {
+  databaseNamesOf,
+  databasesOf,
+  mainDatabaseName,
+  requireDatabase,
+  servicesWithAccount,
+  type App,
+} from '@holdfast/spec';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
-import type { MigrationFiles } from './injected-containers.ts';
 import { digest, manifest, type DesiredObject } from './manifest.ts';
+import type { FilesByDatabase } from './migration-sources.ts';
 import { databaseServers, labelsOf, namesOf, PORTS, writePort } from './names.ts';
+import { generatedValues, LEDGER_URL_KEYS } from './service-environment.ts';
+import { PROXY_HOST } from './sql-proxy-settings.ts';
 import {
-  ACTIVE_SET_KEY,
-  generatedValues,
-  LEDGER_URL_KEYS,
-  MIGRATOR_KEY,
+  activeSetKey,
+  migratorLogin,
   proxyKey,
   readKey,
   REPLICAS_KEY,
-} from './service-environment.ts';
-import { PROXY_HOST } from './sql-proxy-settings.ts';
+  urlKey,
+  type Login,
+} from './url-keys.ts';
 
 export interface SecretsInput {
   readonly app: App;
@@ -45,7 +53,7 @@ export interface SecretsInput {
   /** A single server has only one port, and must stay reachable while a change of its topology is being checked. */
   readonly isSingleServer?: boolean;
   /** The migration files of the active release. */
-  readonly activeFiles?: MigrationFiles | undefined;
+  readonly activeFiles?: FilesByDatabase | undefined;
 }
 
 /** Plain-text values by key. */
@@ -143,7 +151,7 @@ function databasePasswords(input: SecretsInput): Values {
   if (app.database === undefined || app.database.topology === 'external') return {};
   const accounts = [
     adminUser,
-    migratorUser,
+    ...databasesOf(app).map(({ name }) => migratorOf(name, mainDatabaseName(app))),
     ...servicesWithAccount(app).map(({ name }) => serviceUser(name)),
     ...(app.database.accounts ?? []).map(declaredUser),
     ...memberAccounts(input),
@@ -183,29 +191,18 @@ function runsDatabase({ database }: App): boolean {
 function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values): Values {
   const { database } = app;
   if (database === undefined) return {};
-  const users = [
-    [MIGRATOR_KEY, migratorUser],
-    ...servicesWithAccount(app).map(({ name }) => [name, serviceUser(name)]),
-  ];
-  if (database.topology === 'external') {
-    const { url } = database;
-    if (url.kind === 'secret') return {};
-    if (url.kind !== 'value')
-      throw new UserError(
-        `database.url: \`${url.kind}\` is for a machine; on a cluster put the URL into a Secret and write { secret: NAME, key: KEY }`,
-      );
-    return Object.fromEntries(users.map(([key = '']) => [key, url.value]));
-  }
+  const logins = loginsOf(app);
+  if (database.topology === 'external') return externalUrls(app, logins);
   const urls = (keyOf: (key: string) => string, host: string, portOf: (user: string) => number): Values =>
     Object.fromEntries(
-      users.map(([key = '', user = '']) => [
-        keyOf(key),
+      logins.map(({ user, ...login }) => [
+        keyOf(urlKey(app, login)),
         connectionUrl({
           user,
           password: passwords[user] ?? '',
           host,
           port: portOf(user),
-          database: database.name,
+          database: login.database,
         }),
       ]),
     );
@@ -229,6 +226,39 @@ function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values):
   };
 }
 
+/** Each service has its own logins, and those of its migrator for `changesSchema` and for commands. Some come twice. */
+function loginsOf(app: App): (Login & { readonly user: string })[] {
+  const main = mainDatabaseName(app);
+  const asMigrator = (own: string, database = own): Login & { readonly user: string } => ({
+    ...migratorLogin(app, own),
+    database,
+    user: migratorOf(own, main),
+  });
+  return [
+    ...databasesOf(app).map(({ name }) => asMigrator(name)),
+    ...servicesWithAccount(app).flatMap((service) => {
+      const names = databaseNamesOf(app, service);
+      return names.flatMap((database) => [
+        { account: service.name, database, user: serviceUser(service.name) },
+        asMigrator(names[0], database),
+      ]);
+    }),
+  ];
+}
+
+/** Returns the URLs that are written in the file. One in the user's own Secret is not copied. */
+function externalUrls(app: App, logins: readonly Login[]): Values {
+  const entries = logins.flatMap((login) => {
+    const { url, keyPrefix } = requireDatabase(app, login.database);
+    if (url === undefined || url.kind === 'secret') return [];
+    if (url.kind === 'value') return [[urlKey(app, login), url.value] as const];
+    throw new UserError(
+      `${keyPrefix || 'database.'}url: \`${url.kind}\` is for a machine; on a cluster put the URL into a Secret and write { secret: NAME, key: KEY }`,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
 /** Returns the replica URLs that are written in the file. URLs in the user's own Secret are not copied. */
 function replicaUrls({ database }: App): Values {
   const replicas = database?.topology === 'external' ? database.replicas : undefined;
@@ -241,8 +271,11 @@ function replicaUrls({ database }: App): Values {
 }
 
 /** See set-variables.ts. A variable from a Secret can change without a new pod template. */
-function activeSet({ activeFiles }: SecretsInput): Values {
-  return activeFiles === undefined ? {} : { [ACTIVE_SET_KEY]: digest(activeFiles) };
+function activeSet({ app, activeFiles = {} }: SecretsInput): Values {
+  const entries = Object.entries(activeFiles).map(
+    ([name, files]) => [activeSetKey(app, name), digest(files)] as const,
+  );
+  return Object.fromEntries(entries);
 }
 
 function kept({ secret, random }: SecretsInput, name: string, key: string, bytes: number): string {

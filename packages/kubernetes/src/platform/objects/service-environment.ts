@@ -1,18 +1,20 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
 import { UserError } from '@holdfast/base';
-import { migratorUser, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
+  accountOf,
   addressVariables,
   DATABASE_PARTS,
+  databaseNamesOf,
   expandTemplate,
   getsDatabaseParts,
   hasDatabaseAccount,
   hasSqlProxy,
   layoutVariables,
   ledgerAccessOf,
+  otherUrlVariables,
   replacesUrl,
   templatesOf,
   USUAL_DATABASE_PORT,
@@ -23,29 +25,17 @@ import {
 } from '@holdfast/spec';
 import { namesOf, PORTS, writePort } from './names.ts';
 import { PROXY_HOST } from './sql-proxy-settings.ts';
-
-/**
- * The migrator's keys in the Secret of URLs. They cannot clash with a service's key: `migrator` is reserved, and
- * service names have no dot.
- */
-export const MIGRATOR_KEY = 'migrator';
-export const REPLICAS_KEY = 'migrator.replicas';
-export const ACTIVE_SET_KEY = 'migrator.set';
-
-/** Returns the key of an account's DATABASE_READ_URL. */
-export function readKey(account: string): string {
-  return `${account}.read`;
-}
-
-/** Returns the key of the URL that leads to the pod's SQL proxy, in place of the one under `key`. */
-export function proxyKey(key: string): string {
-  return `${key}.proxy`;
-}
-
-/** Returns the key of the direct URL with which a service's container logs in. */
-export function accountKey({ name, changesSchema }: Service): string {
-  return changesSchema ? MIGRATOR_KEY : name;
-}
+import {
+  migratorLogin,
+  proxyKey,
+  readKey,
+  REPLICAS_KEY,
+  serviceLogin,
+  urlKey,
+  urlSource,
+  type Login,
+  type SecretKey,
+} from './url-keys.ts';
 
 /** The keys of LEDGER_URL in the ledger's Secret, by what it allows. */
 export const LEDGER_URL_KEYS = { append: 'url', erase: 'erase-url' } as const;
@@ -115,8 +105,11 @@ export function containerEnvironment(app: App, service: Service, ipv6?: boolean)
 export function throughSqlProxy(app: App, service: Service, variables: readonly EnvVar[]): EnvVar[] {
   if (!hasSqlProxy(app, service)) return [...variables];
   const secret = namesOf(app.name).urls;
-  const key = accountKey(service);
+  const key = urlKey(app, serviceLogin(app, service));
   const proxied = [
+    ...otherUrlVariables(service).map(([variable, database]) =>
+      secretVariable(variable, { secret, key: proxyKey(urlKey(app, serviceLogin(app, service, database))) }),
+    ),
     secretVariable('DATABASE_URL', { secret, key: proxyKey(key) }),
     secretVariable('DATABASE_READ_URL', { secret, key: proxyKey(readKey(key)) }),
     ...(usesPartsTogether(service)
@@ -141,12 +134,16 @@ export function proxyVariables(app: App, service: Service): EnvVar[] {
   const { database } = app;
   if (database === undefined || database.topology === 'external' || !hasSqlProxy(app, service)) return [];
   const { primaryWait, queryStatistics, hostNames, hostPort = USUAL_DATABASE_PORT, logins = [] } = database;
+  const isOfService = ({ databases }: Pick<Service, 'databases'>): boolean =>
+    databases?.some((name) => databaseNamesOf(app, service).includes(name)) ?? true;
   return [
     ...(hostNames === undefined ? [] : [{ name: 'HOLDFAST_HOST_PORT', value: String(hostPort) }]),
-    ...logins.flatMap(({ user, password }, index) => [
-      { name: `HOLDFAST_LOGIN_${index}`, value: escaped(user) },
-      ...(password === undefined ? [] : [secretVariable(`HOLDFAST_PASSWORD_${index}`, password)]),
-    ]),
+    ...logins
+      .filter(isOfService)
+      .flatMap(({ user, password }, index) => [
+        { name: `HOLDFAST_LOGIN_${index}`, value: escaped(user) },
+        ...(password === undefined ? [] : [secretVariable(`HOLDFAST_PASSWORD_${index}`, password)]),
+      ]),
     ...(primaryWait === undefined ? [] : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${primaryWait}ms` }]),
     ...(queryStatistics === false ? [{ name: 'HOLDFAST_QUERY_STATISTICS', value: 'off' }] : []),
   ];
@@ -221,7 +218,14 @@ function handoffVariables({ stateful, stop }: Service): EnvVar[] {
 function databaseUrls(app: App, service: Service): EnvVar[] {
   if (app.database === undefined || !hasDatabaseAccount(service)) return [];
   const hasReadUrl = hasSeveralServers(app.database) && !('DATABASE_READ_URL' in service.env);
-  return [databaseUrl(app, accountKey(service)), ...(hasReadUrl ? [readUrl(app, service)] : [])];
+  const others = otherUrlVariables(service).map(([variable, database]) =>
+    secretVariable(variable, urlSource(app, serviceLogin(app, service, database))),
+  );
+  return [
+    databaseUrl(app, serviceLogin(app, service)),
+    ...(hasReadUrl ? [readUrl(app, service)] : []),
+    ...others,
+  ];
 }
 
 function ledgerUrl({ name, ledger }: App, service: Service): EnvVar[] {
@@ -230,14 +234,14 @@ function ledgerUrl({ name, ledger }: App, service: Service): EnvVar[] {
   return [secretVariable('LEDGER_URL', { secret: namesOf(name).ledger, key: LEDGER_URL_KEYS[access] })];
 }
 
-/** Returns `DATABASE_URL` for a service's account or the migrator's. */
-export function databaseUrl(app: App, account: string): EnvVar {
-  return secretVariable('DATABASE_URL', urlSource(app, account));
+/** Returns `DATABASE_URL`, by default for the main database's migrator. */
+export function databaseUrl(app: App, login: Login = migratorLogin(app)): EnvVar {
+  return secretVariable('DATABASE_URL', urlSource(app, login));
 }
 
-function readUrl({ name: app }: App, service: Service): EnvVar {
-  const key = readKey(accountKey(service));
-  return secretVariable('DATABASE_READ_URL', { secret: namesOf(app).urls, key });
+function readUrl(app: App, service: Service): EnvVar {
+  const key = readKey(urlKey(app, serviceLogin(app, service)));
+  return secretVariable('DATABASE_READ_URL', { secret: namesOf(app.name).urls, key });
 }
 
 /**
@@ -248,13 +252,13 @@ function databaseParts(app: App, service: Service): EnvVar[] {
   const { database } = app;
   if (database === undefined || database.topology === 'external') return [];
   if (!hasDatabaseAccount(service) || !getsDatabaseParts(service)) return [];
-  const { name, changesSchema, env } = service;
+  const { env } = service;
   const host = namesOf(app.name).database;
-  const user = changesSchema ? migratorUser : serviceUser(name);
+  const user = accountOf(app, service);
   const parts: EnvVar[] = [
     { name: 'DATABASE_HOST', value: host },
     { name: 'DATABASE_PORT', value: String(writePort(app, user)) },
-    { name: 'DATABASE_NAME', value: database.name },
+    { name: 'DATABASE_NAME', value: databaseNamesOf(app, service)[0] },
     { name: 'DATABASE_USER', value: user },
     secretVariable('DATABASE_PASSWORD', { secret: database.existingSecret ?? host, key: user }),
   ];
@@ -265,24 +269,13 @@ function databaseParts(app: App, service: Service): EnvVar[] {
  * Returns the migrator's variables: the account that may change the schema, and the replicas whose lag a backfill must
  * watch.
  */
-export function migratorEnvironment(app: App): EnvVar[] {
+export function migratorEnvironment(app: App, migrated: string): EnvVar[] {
   const { name, database } = app;
-  const url = databaseUrl(app, MIGRATOR_KEY);
+  const url = databaseUrl(app, migratorLogin(app, migrated));
   if (database?.topology !== 'external' || database.replicas === undefined) return [url];
   const { replicas } = database;
   const source = replicas.kind === 'secret' ? replicas : { secret: namesOf(name).urls, key: REPLICAS_KEY };
   return [url, secretVariable('REPLICA_URLS', source)];
-}
-
-export interface SecretKey {
-  readonly secret: string;
-  readonly key: string;
-}
-
-/** Returns the Secret and key that hold an account's URL. */
-export function urlSource({ name, database }: App, account: string): SecretKey {
-  if (database?.topology === 'external' && database.url.kind === 'secret') return database.url;
-  return { secret: namesOf(name).urls, key: account };
 }
 
 /** Lists all generated values of an application. */

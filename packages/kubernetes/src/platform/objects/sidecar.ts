@@ -10,12 +10,12 @@ import { effectiveDrainTime } from './drain-time.ts';
 import { ANNOTATIONS, namesOf, PORTS, PROXY_METRICS_PORT_NAME, SIDECAR_NAMES } from './names.ts';
 import { ownLiveness, sidecarReadiness } from './own-probes.ts';
 import {
-  accountKey,
   databaseUrl,
   proxyVariables,
   SESSION_TOKEN_FILE,
   SESSION_TOKEN_FOLDER,
 } from './service-environment.ts';
+import { serviceLogin } from './url-keys.ts';
 import { PROXY_HOST } from './sql-proxy-settings.ts';
 
 export type SidecarImage = Pick<Images, 'holdfast' | 'pullPolicy'>;
@@ -113,7 +113,7 @@ function proxyPart(app: App, service: Service, env: readonly EnvVar[] = []): Sid
   if (!hasSqlProxy(app, service)) return undefined;
   return {
     env: [
-      databaseUrl(app, accountKey(service)),
+      databaseUrl(app, serviceLogin(app, service)),
       { name: 'HOLDFAST_AGENTS', value: namesOf(app.name).agents },
       ...proxyVariables(app, service),
       { name: 'HOLDFAST_STATEMENTS_OF', value: service.name },

@@ -28,7 +28,6 @@ import type { App, Service } from '@holdfast/spec';
 import type { AppSessions } from '../handoff/app-sessions.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { observeJobs } from '../jobs/observe-jobs.ts';
-import { migrationSource } from '../objects/application-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
 import { ANNOTATIONS, databaseServers, namesOf, PORTS, SERVICE_LABEL, canaryName } from '../objects/names.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
@@ -60,7 +59,7 @@ import { observeBackup } from './observe-backup.ts';
 import { observeDatabase, readySince } from './observe-database.ts';
 import { observeInstances } from './observe-instances.ts';
 import { observeLoad } from './observe-load.ts';
-import { observeMigrations } from './observe-migrations.ts';
+import { observeAllMigrations } from './observe-databases.ts';
 import { observeObjects } from './observe-objects.ts';
 import {
   leaseInEffect,
@@ -187,7 +186,11 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
       jobs: observeJobs(active.app, view, input, { pods, silent, now }),
       backup: observeBackup(input.desired.app, view, { namespace, name }, now),
     }),
-    migrations: migrationsOf(input, pods),
+    migrations: observeAllMigrations(
+      { desired: input.desired.app, active: input.active.app },
+      input.migrated,
+      input,
+    ),
     router: {
       ...router,
       ...defined({ url: nodePortUrl(active.app, { service, nodes, routers: serving }) }),
@@ -355,7 +358,7 @@ function databaseObservation(
     const ip = isSingle ? undefined : one.pod?.status?.podIP;
     const own = ip === undefined ? address : hostAndPort(ip, PORTS.member);
     const member = observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
-    return { ...member, ...volumeWarningsOf(one.pod, input) };
+    return { ...member, ...warningsOf(one, input) };
   });
   const problems = servers.map(({ claim }) =>
     impossibleChange(databaseClaim(database), claim, view.all('StorageClass')),
@@ -370,7 +373,7 @@ function databaseObservation(
     ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(desired.app, view, input),
-    ...(hasNewSettings(desired.app, view, input) ? { hasNewSettings: true } : {}),
+    ...(hasNewSettings(input, view, input) ? { hasNewSettings: true } : {}),
     ...defined({
       volumeProblem: problems.find(Boolean),
       trial,
@@ -381,11 +384,13 @@ function databaseObservation(
   };
 }
 
-function volumeWarningsOf(
-  pod: Pod | undefined,
+/** All servers have the same databases, so only the primary's warnings about them are shown. */
+function warningsOf(
+  { pod, role }: { readonly pod: Pod | undefined; readonly role: DatabaseMember['role'] },
   { filling = {} }: ApplicationInput,
 ): Pick<DatabaseMember, 'warnings'> {
-  const { warnings = [] } = filling[pod?.status?.podIP ?? ''] ?? {};
+  const { warnings: ofVolume = [], databaseWarnings = [] } = filling[pod?.status?.podIP ?? ''] ?? {};
+  const warnings = [...ofVolume, ...(role === 'primary' ? databaseWarnings : [])];
   return warnings.length === 0 ? {} : { warnings };
 }
 
@@ -411,29 +416,6 @@ function hasDefaultClass(view: ClusterView): boolean {
   return view
     .all('StorageClass')
     .some(({ metadata }) => metadata.annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true');
-}
-
-function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): MigrationsObservation {
-  const { view, namespace, desired, active } = input;
-  const files = migrationSource(desired.app);
-  const map =
-    files !== undefined && 'configMap' in files
-      ? view.get<ConfigMap>('ConfigMap', { namespace, name: files.configMap })
-      : undefined;
-  const observed = observeMigrations({
-    set: desired.migrationSet,
-    skipped: input.migrated,
-    active: active.migrationSet,
-    files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
-    jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),
-    pods,
-    now: input.now,
-  });
-  // A migration command has no contract phase.
-  const isCommand = active.migrationSet !== undefined && migrationCommand(active.app) !== undefined;
-  return isCommand
-    ? { ...observed, contract: { set: active.migrationSet, state: 'none', files: [] } }
-    : observed;
 }
 
 function observeLedger(

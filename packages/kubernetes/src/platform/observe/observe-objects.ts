@@ -11,6 +11,7 @@ import { storageIn } from '../volumes/volume-problems.ts';
 import { conditionOf, isFinished, isOnUnreachableNode, lostNodes, type Node, type Pod } from './kinds.ts';
 import { leaseUpdate, memberToRestart, verdictOf } from './observe-members.ts';
 import { neededPreflightJobs, observePreflight } from './observe-preflight.ts';
+import { clusterMigrations } from '../objects/migration-sources.ts';
 import { refreshAnnotations, settingsChange } from './observe-settings.ts';
 import { occupantsOf } from '../objects/recreate.ts';
 
@@ -63,7 +64,7 @@ function claimsOf({ view, desired, ...ref }: ObjectsInput): ObjectObservation[] 
 
 /** Dynamic settings are published only once they have passed their check. */
 function settingsOf(input: ObjectsInput): ObjectObservation[] {
-  if (settingsChange(input.desired.app, input.view, input) === undefined) return [];
+  if (settingsChange(input, input.view, input) === undefined) return [];
   if ((observePreflight(input, new Set())?.state ?? 'passed') !== 'passed') return [];
   const about = {
     kind: 'ConfigMap',
@@ -137,9 +138,9 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
   const { view, namespace, name, uid, desired, active } = input;
   const trials = neededPreflightJobs(input).map(({ metadata }) => metadata.name);
   const names = namesOf(name);
-  const jobs = [desired, active].flatMap(({ migrationSet }) =>
-    migrationSet === undefined ? [] : [names.migration(migrationSet), names.contract(migrationSet)],
-  );
+  const jobs = [desired, active]
+    .flatMap(({ app }) => clusterMigrations(app))
+    .flatMap(({ set }) => [names.migration(set), names.contract(set)]);
   const tables = active.app.services.filter((s) => s.stateful !== undefined).map((s) => names.owners(s.name));
   const kept = new Set(
     [names.memory, names.database, names.record, ...tables].map((map) => `ConfigMap ${map}`),

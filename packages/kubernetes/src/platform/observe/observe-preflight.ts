@@ -42,7 +42,7 @@ function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): Neede
     desired: set.manifest,
     live,
     ready,
-    hasNewSettings: hasNewSettings(desired.app, view, input),
+    hasNewSettings: hasNewSettings(input, view, input),
   };
   const about = { namespace, ...defined({ owner }) };
   const server = databasePreflightJob({ ...desired.app, database }, change, about);
@@ -52,7 +52,7 @@ function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): Neede
   const sets = { desired: set.manifest, live, lease: leaseOf(view, input) };
   return {
     server: server && (change.hasNewSettings || !isAsApplied()) ? server : undefined,
-    tables: ready.length === 0 ? undefined : neededTableCheck(desired.app, sets, about),
+    tables: ready.length === 0 ? undefined : neededTableCheck(desired.app, sets, about, active.app),
     isReplacement: replacementOf(database, change) !== undefined,
   };
 }

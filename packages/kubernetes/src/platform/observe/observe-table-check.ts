@@ -26,6 +26,7 @@ export function neededTableCheck(
   app: App,
   { desired, live, lease }: Servers,
   about: Omit<ManifestMeta, 'labels'>,
+  active = app,
 ): Manifest | undefined {
   const next = containerOf(desired);
   if (!hasSeveralServers(app.database) || next?.image === undefined) return undefined;
@@ -34,7 +35,14 @@ export function neededTableCheck(
   const variables = new Map(env.map(({ name, value }) => [name, value]));
   const present = [variables.get('HOLDFAST_TOPOLOGY'), lease && topologyOf(lease)];
   if (variables.has('HOLDFAST_MEMBERS') && present.includes(topology)) return undefined;
-  return tableCheckJob({ app, topology, image: next.image, imagePullPolicy: next.imagePullPolicy }, about);
+  // A database that is being added has no tables, and cannot be reached yet.
+  const others = (app.database.additional ?? [])
+    .map(({ name }) => name)
+    .filter((name) => active.database?.additional?.some((one) => one.name === name));
+  return tableCheckJob(
+    { app, others, topology, image: next.image, imagePullPolicy: next.imagePullPolicy },
+    about,
+  );
 }
 
 /**

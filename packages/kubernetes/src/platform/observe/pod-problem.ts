@@ -94,7 +94,8 @@ function rootProblem({ name }: ContainerStatus, message = ''): string | undefine
     named === undefined
       ? 'its image runs as root'
       : `Kubernetes cannot tell whether the image's user "${named}" is root`;
-  if (name === 'migration-files') return `${problem}; give the image of the migrations a numeric USER`;
+  if (name.startsWith('migration-files'))
+    return `${problem}; give the image of the migrations a numeric USER`;
   return `${problem}; set the service's \`user\` to a number, such as user: 33, or allow root with runAsRoot: true`;
 }
 

@@ -1,15 +1,16 @@
 /** Resolves the URLs of an external database. */
 import { UserError } from '@holdfast/base';
 import { separateUrls } from '@holdfast/mariadb';
-import type { ExternalDatabase, ValueSource } from '@holdfast/spec';
+import type { AppDatabase, ExternalDatabase, ValueSource } from '@holdfast/spec';
 import { resolveSource, type MachineContext } from '../instances/environment.ts';
 
 /**
  * Returns the URL, which contains a password.
  * @throws UserError when it is not available
  */
-export function externalUrl({ url }: ExternalDatabase, context: MachineContext): Promise<string> {
-  return resolve(url, 'database.url', context);
+export function externalUrl({ url, keyPrefix }: AppDatabase, context: MachineContext): Promise<string> {
+  if (url === undefined) throw new Error('the database is not external');
+  return resolve(url, `${keyPrefix || 'database.'}url`, context);
 }
 
 /**

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { writeFileSafely } from '@holdfast/base/files';
-import type { MigrationsObservation } from '@holdfast/engine/platform';
+import { addsInitialData, type MigrationsObservation } from '@holdfast/engine/platform';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { AWAITS_INITIAL_DATA } from '@holdfast/mariadb/tables';
 import type { App } from '@holdfast/spec';
 import { initialDataOf } from '@holdfast/spec/parse';
@@ -12,6 +13,15 @@ import type { StateFolder } from '../state/state-folder.ts';
 /** Call it before a server starts, after which the database no longer looks new. */
 export async function beginInitialDataHold(app: App, state: StateFolder): Promise<void> {
   if (isNew(app, state)) await writeFileSafely(state.initialDataHold, '');
+}
+
+/** Call it before the settings that create an added database are published, after which that no longer looks new. */
+export async function holdAddedDatabase(
+  app: App,
+  published: DatabaseSettings,
+  state: StateFolder,
+): Promise<void> {
+  if (addsInitialData(app, published)) await writeFileSafely(state.initialDataHold, '');
 }
 
 export function endInitialDataHold(state: StateFolder): Promise<void> {

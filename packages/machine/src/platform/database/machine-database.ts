@@ -6,15 +6,16 @@ import { existsSync } from 'node:fs';
 import { appendFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { defined, OperationError, sleep, untilTick } from '@holdfast/base';
+import { defined, nonEmpty, OperationError, sleep, untilTick } from '@holdfast/base';
 import { writeFileSafely, writeJson } from '@holdfast/base/files';
 import {
   databaseOf,
+  publishedSettings,
   ResolvedAppOutdated,
   type DatabaseMember,
   type DatabaseObservation,
 } from '@holdfast/engine/platform';
-import { probeDatabase } from '@holdfast/mariadb';
+import { probeDatabase, storedDatabases } from '@holdfast/mariadb';
 import { readAccountFiles, withCurrentPasswords, type DatabaseAccounts } from '@holdfast/mariadb-ha/accounts';
 import { swapInRestore } from '@holdfast/mariadb-ha/backup';
 import {
@@ -41,10 +42,11 @@ import {
 import { volumeWarnings } from '@holdfast/mariadb-ha/status';
 import { isDeclaredUser } from '@holdfast/mariadb/accounts';
 import type { DatabaseSettings } from '@holdfast/mariadb/options';
+import { databasesOf, type App } from '@holdfast/spec';
 import { logFile } from '../instances/machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
 import { leaseIn, MachineDataRecord } from './data-record.ts';
-import type { ResolvedMembers } from './member-processes.ts';
+import { memberFolder, type ResolvedMembers } from './member-processes.ts';
 import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
@@ -58,7 +60,7 @@ import { withoutProxy } from './lost-proxy.ts';
 export type ResolvedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
-  | ({ readonly sqlProxy: ResolvedSqlProxy; readonly published: DatabaseSettings } & (
+  | ({ readonly sqlProxy: ResolvedSqlProxy } & (
       | ({ readonly topology: 'single'; readonly series: string } & DesiredServer)
       | ResolvedMembers
     ));
@@ -71,6 +73,12 @@ const PROBE_TIMEOUT = 2_000;
 const SHUTDOWN_TIMEOUT = 60_000;
 /** At rest, only one in this many polls of the members does more than read their lease. */
 const FULL_UPKEEP_EVERY = 6;
+
+/** The desired application, and whether instances of another version may run, which keep their databases. */
+export interface DatabaseUsers {
+  readonly app: App;
+  readonly hasOtherVersion: boolean;
+}
 
 /** What the database needs of the application's migrations. */
 export interface DatabaseMigrations {
@@ -163,16 +171,27 @@ export class MachineDatabase {
     if (primary !== undefined) await this.#record.followLease(primary);
   }
 
-  async observe(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
+  async observe(prepared: ResolvedDatabase, users: DatabaseUsers): Promise<DatabaseObservation> {
     const servers = await this.#observeServers(prepared);
     if (!('memory' in prepared)) return servers;
-    const isNew = this.#isApplying || (await this.#hasNewSettings(prepared));
+    const isNew = this.#isApplying || (await this.#newSettings(users)) !== undefined;
     return {
       ...servers,
       ...this.#observeSqlProxy(prepared, servers),
       ...defined({ settings: prepared.settings, events: await this.#observeEventHold(servers) }),
       ...(isNew ? { hasNewSettings: true } : {}),
+      ...defined({ lacks: await this.#lackingDatabases(users.app, servers) }),
     };
+  }
+
+  async #lackingDatabases(app: App, { members = [] }: DatabaseObservation): Promise<string[] | undefined> {
+    const [main = '', ...additional] = databasesOf(app).map(({ name }) => name);
+    if (additional.length === 0) return undefined;
+    const primary = members.find(({ role }) => role === 'primary')?.id ?? DATABASE;
+    const stored = await storedDatabases(serverPaths(memberFolder(this.#state, primary)).data, main).catch(
+      () => [main],
+    );
+    return nonEmpty(additional.filter((name) => !stored.includes(name)));
   }
 
   async #observeEventHold({ members = [] }: DatabaseObservation): Promise<DatabaseObservation['events']> {
@@ -210,15 +229,22 @@ export class MachineDatabase {
     return settingsFileBeside(this.#state.databaseRecord);
   }
 
-  async #hasNewSettings({ published }: { readonly published: DatabaseSettings }): Promise<boolean> {
-    // A file that cannot be read is written again.
-    return !isDeepStrictEqual(await readSettings(this.#settingsFile).catch(() => undefined), published);
+  /** Returns the settings to publish, unless they are published already. */
+  async #newSettings({ app, hasOtherVersion }: DatabaseUsers): Promise<DatabaseSettings | undefined> {
+    const present = await this.publishedSettings();
+    const desired = publishedSettings(app, hasOtherVersion ? present : undefined);
+    return isDeepStrictEqual(present, desired) ? undefined : desired;
+  }
+
+  /** Returns undefined for a file that cannot be read, which is then written again. */
+  publishedSettings(): Promise<DatabaseSettings | undefined> {
+    return readSettings(this.#settingsFile).catch(() => undefined);
   }
 
   /** Publishes the dynamic settings, and waits until the running servers have applied them. */
-  async applySettings(prepared: ResolvedDatabase): Promise<void> {
-    if (!('memory' in prepared) || !(await this.#hasNewSettings(prepared))) return;
-    const settings = prepared.published;
+  async applySettings(prepared: ResolvedDatabase, users: DatabaseUsers): Promise<void> {
+    const settings = await this.#newSettings(users);
+    if (!('memory' in prepared) || settings === undefined) return;
     this.#isApplying = true;
     try {
       await this.#removeUndeclared(prepared.accounts);
@@ -253,7 +279,8 @@ export class MachineDatabase {
         this.#external ??= this.#watchExternal();
         return { ...this.#external.state, address: prepared.address };
       case 'single': {
-        const warnings = volumeWarnings(await volumeOf(this.#state.database));
+        const ofVolume = volumeWarnings(await volumeOf(this.#state.database));
+        const warnings = [...ofVolume, ...this.#server.databases.warnings];
         const member = await this.#single(prepared.port);
         return databaseOf([warnings.length === 0 ? member : { ...member, warnings }]);
       }

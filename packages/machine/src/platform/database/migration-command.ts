@@ -8,7 +8,7 @@ import { takeDonorLock } from '@holdfast/mariadb-ha/cluster';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { engineRefusal } from '@holdfast/mariadb/tables';
 import { requireNoHold, withMigrationLocks, type ReportProgress } from '@holdfast/migrator';
-import type { App } from '@holdfast/spec';
+import type { App, Service } from '@holdfast/spec';
 import type { MachineContext } from '../instances/environment.ts';
 import { lastText, sizeOf } from '../processes/log-file.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -35,7 +35,7 @@ export interface MigrationCommand {
   readonly folder: string;
   /** A service's environment, with the account that may change the schema. */
   readonly env: Readonly<Record<string, string>>;
-  /** The migrator's database URL. */
+  /** The migrator's URL of the database whose locks the command holds. */
   readonly url: string;
   readonly isOnGalera: boolean;
   readonly isCompared: boolean;
@@ -43,16 +43,17 @@ export interface MigrationCommand {
   readonly notedIn?: StateFolder;
 }
 
-/** @param endpoints must use the migrator's account */
+interface CommandInput extends Pick<MigrationCommand, 'run' | 'url'> {
+  readonly service: Service;
+  /** They use the migrator's account. */
+  readonly endpoints: Endpoints;
+}
+
 export async function migrationCommand(
   app: App,
-  endpoints: Endpoints,
+  { run, service, url, endpoints }: CommandInput,
   context: MachineContext,
-): Promise<MigrationCommand | undefined> {
-  const { run, service: name = app.services[0]?.name } = app.migrations ?? {};
-  const service = app.services.find((candidate) => candidate.name === name);
-  const { databaseUrl: url } = endpoints;
-  if (run === undefined || service === undefined || url === undefined) return undefined;
+): Promise<MigrationCommand> {
   const environment = async (given: Endpoints): Promise<Record<string, string>> => ({
     ...(await serviceEnvironment(app, service, given, context)).all,
     INSTANCE: MIGRATIONS,

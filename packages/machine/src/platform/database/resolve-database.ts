@@ -3,13 +3,13 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defined, UserError } from '@holdfast/base';
+import { defined, nonEmpty, UserError } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import { hostAndPort } from '@holdfast/base/network';
 import { requireProgram } from '@holdfast/base/processes';
-import { publishedSettings } from '@holdfast/engine/platform';
 import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
 import {
+  applicationAccounts,
   PREVIOUS_PREFIX,
   GROUP_CERTIFICATE,
   heartbeatUser,
@@ -22,20 +22,26 @@ import { checkResize, requireGalera, topologyOf, type MemberSettings } from '@ho
 import {
   adminUser,
   declaredUser,
+  isMigratorUser,
   makeGroupCertificate,
+  migratorOf,
   migratorUser,
   serviceUser,
   type Account,
 } from '@holdfast/mariadb/accounts';
 import { requireSameName } from '@holdfast/mariadb/options';
 import {
+  accountOf,
+  databasesOf,
   hasSqlProxy,
   isMultiPrimary,
+  mainDatabaseName,
   PRIMARY_WAIT,
   servicesWithAccount,
   type App,
   type ExternalDatabase,
   type ManagedDatabase,
+  type Service,
 } from '@holdfast/spec';
 import type { MachineContext } from '../instances/environment.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
@@ -55,17 +61,16 @@ import type { ResolvedDatabase } from './machine-database.ts';
 import { installedSeries } from './machine-preflight.ts';
 import { serverIds } from './member-processes.ts';
 import type { ResolvedSqlProxy } from './machine-sql-proxy.ts';
+import { serviceUrls, type ServiceUrls } from './service-urls.ts';
 import type { ProxyPorts, ProxyTarget } from './sql-proxy-control.ts';
 
 const HOST = '127.0.0.1';
 
 export interface DatabaseForServices {
   readonly database: ResolvedDatabase;
-  /** The DATABASE_URL of each service, and its DATABASE_READ_URL if there are replicas. */
-  readonly urls: Readonly<Record<string, string>>;
-  readonly readUrls?: Readonly<Record<string, string>>;
-  readonly migratorUrl?: string;
-  readonly migratorReadUrl?: string;
+  readonly urlsOf: (service: Service) => ServiceUrls;
+  /** Returns undefined if the application has no database. */
+  readonly migratorUrl: (database: string) => string | undefined;
   readonly replicas?: readonly string[];
   readonly sqlProxy?: ProxyPorts;
 }
@@ -84,7 +89,8 @@ export interface ResolveDatabaseInput {
 export async function resolveDatabase(preparation: ResolveDatabaseInput): Promise<DatabaseForServices> {
   const { app, context, table } = preparation;
   refuseLeftover(app, table);
-  if (app.database === undefined) return { database: { topology: 'none' }, urls: {} };
+  if (app.database === undefined)
+    return { database: { topology: 'none' }, urlsOf: () => ({}), migratorUrl: () => undefined };
   if (app.database.topology === 'external') return externalDatabase(app, app.database, context);
   requireServer(context, app.database);
   await keepDatabaseName(context.state, app.database.name);
@@ -127,15 +133,13 @@ async function singleServer(
       port,
       memory: own.memory,
       settings: own.settings,
-      published: publishedSettings(app),
       series: await installedSeries(searchPath),
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
       accounts,
       sqlProxy: await sqlProxyOf({ app, ports, table }, own, { port }),
     },
-    urls: serviceUrls(app, accounts, port),
-    migratorUrl: urlOf(accounts, accounts.migrator, port),
+    ...urlsFor(app, accounts, { writes: port, migrator: port }),
   };
 }
 
@@ -181,7 +185,6 @@ async function severalServers(
       topology: own.topology === 'galera' ? 'galera' : 'replication',
       memory: own.memory,
       settings: own.settings,
-      published: publishedSettings(app),
       series: await installedSeries(searchPath),
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
@@ -197,10 +200,7 @@ async function severalServers(
         agentPorts: members.map(({ agentPort }) => agentPort),
       }),
     },
-    urls: serviceUrls(app, accounts, writePort, migratorPort),
-    readUrls: serviceUrls(app, accounts, readPort),
-    migratorUrl: urlOf(accounts, accounts.migrator, migratorPort),
-    migratorReadUrl: urlOf(accounts, accounts.migrator, readPort),
+    ...urlsFor(app, accounts, { writes: writePort, migrator: migratorPort, reads: readPort }),
   };
 }
 
@@ -220,7 +220,7 @@ async function sqlProxyOf(
 
 async function accountsOf(
   app: App,
-  { name, accounts = [] }: ManagedDatabase,
+  { name, accounts = [], additional = [] }: ManagedDatabase,
   state: StateFolder,
 ): Promise<DatabaseAccounts> {
   const [admin, migrator] = await Promise.all([account(state, adminUser), account(state, migratorUser)]);
@@ -228,7 +228,16 @@ async function accountsOf(
     servicesWithAccount(app).map((service) => account(state, serviceUser(service.name))),
   );
   const declared = await Promise.all(accounts.map((one) => account(state, declaredUser(one))));
-  return { database: name, admin, migrator, services, ...(declared.length > 0 && { declared }) };
+  const otherMigrators = await Promise.all(
+    additional.map((one) => account(state, migratorOf(one.name, name))),
+  );
+  return {
+    database: name,
+    admin,
+    migrator,
+    services,
+    ...defined({ declared: nonEmpty(declared), otherMigrators: nonEmpty(otherMigrators) }),
+  };
 }
 
 async function account(state: StateFolder, user: string): Promise<Account> {
@@ -265,25 +274,31 @@ async function groupOf(
   return { groupPort, transferPort };
 }
 
-function serviceUrls(
+function urlsFor(
   app: App,
   accounts: DatabaseAccounts,
-  port: number,
-  migratorPort = port,
-): Record<string, string> {
-  const { services, migrator } = accounts;
-  return Object.fromEntries(
-    servicesWithAccount(app).map(({ name, changesSchema }, index) => [
-      name,
-      changesSchema
-        ? urlOf(accounts, migrator, migratorPort)
-        : urlOf(accounts, services[index] ?? migrator, port),
-    ]),
-  );
-}
-
-function urlOf({ database }: DatabaseAccounts, login: Account, port: number): string {
-  return connectionUrl({ ...login, host: HOST, port, database });
+  ports: { readonly writes: number; readonly migrator: number; readonly reads?: number },
+): Pick<DatabaseForServices, 'urlsOf' | 'migratorUrl'> {
+  const logins = applicationAccounts(accounts);
+  const urlAt =
+    (user: string, port: number) =>
+    (database: string): string => {
+      const password = logins.find((login) => login.user === user)?.password ?? '';
+      return connectionUrl({ user, password, host: HOST, port, database });
+    };
+  return {
+    urlsOf(service) {
+      const user = accountOf(app, service);
+      const forWrites = urlAt(user, isMigratorUser(user) ? ports.migrator : ports.writes);
+      return serviceUrls(
+        app,
+        service,
+        forWrites,
+        ports.reads === undefined ? undefined : urlAt(user, ports.reads),
+      );
+    },
+    migratorUrl: (database) => urlAt(migratorOf(database, accounts.database), ports.migrator)(database),
+  };
 }
 
 async function keepDatabaseName(state: StateFolder, name: string): Promise<void> {
@@ -312,12 +327,15 @@ async function externalDatabase(
   external: ExternalDatabase,
   context: MachineContext,
 ): Promise<DatabaseForServices> {
-  const url = await externalUrl(external, context);
+  const resolved = databasesOf(app).map(async (one) => [one.name, await externalUrl(one, context)] as const);
+  const urls = new Map(await Promise.all(resolved));
+  const urlOf = (database: string): string => urls.get(database) ?? '';
+  const url = urlOf(mainDatabaseName(app));
   const { host, port } = parseConnectionUrl(url);
   return {
     database: { topology: 'external', url, address: hostAndPort(host, port) },
-    urls: Object.fromEntries(servicesWithAccount(app).map((service) => [service.name, url])),
-    migratorUrl: url,
+    urlsOf: (service) => serviceUrls(app, service, urlOf),
+    migratorUrl: urlOf,
     replicas: await replicaUrlsOf(external, context),
   };
 }

@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process';
 import { relative, resolve } from 'node:path';
 import type { CodeQuestion } from '@holdfast/engine/platform';
+import { migratedDatabases } from '@holdfast/spec';
 import { workingFolder } from './working-folder.ts';
 
 /** What a running program, or a change of only the configuration, writes. Any other file counts as code. */
@@ -20,9 +21,10 @@ export function changedCode(
   folder: string,
 ): Promise<string | undefined> {
   const own = workingFolder(service, folder);
-  const others = apps.flatMap(({ migrations, backup, services }) => [
-    ...[migrations?.path, backup?.to].flatMap((path) => (path === undefined ? [] : resolve(folder, path))),
-    ...services.filter(({ name }) => name === service.name).map((one) => workingFolder(one, folder)),
+  const others = apps.flatMap((app) => [
+    ...migratedDatabases(app).map(({ migrations }) => resolve(folder, migrations.path)),
+    ...(app.backup === undefined ? [] : [resolve(folder, app.backup.to)]),
+    ...app.services.filter(({ name }) => name === service.name).map((one) => workingFolder(one, folder)),
   ]);
   const paths = [
     ...NOT_CODE.folders.map((name) => resolve(own, name)),

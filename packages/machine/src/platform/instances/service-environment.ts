@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { defined } from '@holdfast/base';
 import { inUrl } from '@holdfast/base/network';
 import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
-import { migratorUser } from '@holdfast/mariadb/accounts';
+import { isMigratorUser } from '@holdfast/mariadb/accounts';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
   addressVariables,
@@ -23,13 +23,12 @@ import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
 import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { sessionTokenFile } from '../routing/session-token.ts';
 import type { StateFolder } from '../state/state-folder.ts';
+import type { ServiceUrls } from '../database/service-urls.ts';
 import type { ProxyPorts } from '../database/sql-proxy-control.ts';
 
-/** The addresses of the other components. The URLs contain secrets, and the database URLs determine the account. */
-export interface Endpoints {
+/** The addresses of the other components. The URLs contain secrets. */
+export interface Endpoints extends ServiceUrls {
   readonly routerPort: number;
-  readonly databaseUrl: string | undefined;
-  readonly readUrl: string | undefined;
   /** Unset for a command that connects directly. */
   readonly sqlProxy?: ProxyPorts | undefined;
   readonly ledgerUrls: LedgerUrls | undefined;
@@ -67,6 +66,7 @@ export async function serviceEnvironment(
     ...Object.fromEntries(fromSets),
     // The file may override it.
     ...defined({ DATABASE_READ_URL: readUrl }),
+    ...endpoints.otherUrls,
     ...own,
     ROUTER_URL: internalRouterUrl(app, routerPort),
     ...(replacesUrl(service, 'DATABASE_URL') && defined({ [OWN_URL]: own['DATABASE_URL'] })),
@@ -105,14 +105,16 @@ export async function serviceEnvironment(
 function proxiedUrls(
   app: App,
   service: Service,
-  { databaseUrl, readUrl, sqlProxy }: Endpoints,
+  { databaseUrl, readUrl, otherUrls = {}, sqlProxy }: Endpoints,
 ): Record<string, string> {
   if (sqlProxy === undefined || !hasSqlProxy(app, service)) return {};
-  const isMigrator = databaseUrl !== undefined && parseConnectionUrl(databaseUrl).user === migratorUser;
+  const isMigrator = databaseUrl !== undefined && isMigratorUser(parseConnectionUrl(databaseUrl).user);
+  const writes = isMigrator ? sqlProxy.primary : sqlProxy.writes;
   const at = (url: string | undefined, port: number): string | undefined =>
     url && connectionUrl({ ...parseConnectionUrl(url), port });
   return defined({
-    DATABASE_URL: at(databaseUrl, isMigrator ? sqlProxy.primary : sqlProxy.writes),
+    ...Object.fromEntries(Object.entries(otherUrls).map(([variable, url]) => [variable, at(url, writes)])),
+    DATABASE_URL: at(databaseUrl, writes),
     DATABASE_READ_URL: 'DATABASE_READ_URL' in service.env ? undefined : at(readUrl, sqlProxy.reads),
   });
 }

@@ -58,8 +58,8 @@ export class SourceDatabase implements Disposable {
   }
 
   /** Throws like `connect`. */
-  static async open(url: string, signal: AbortSignal): Promise<SourceDatabase> {
-    return new SourceDatabase(await connect(url, signal));
+  static async open(url: string, signal: AbortSignal, socketPath?: string): Promise<SourceDatabase> {
+    return new SourceDatabase(await connect(url, signal, socketPath));
   }
 
   /**

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { appFromData } from '@holdfast/spec/parse';
 import { asDeployed } from '../as-deployed.ts';
-import { withMigrationsImage } from '../built-images.ts';
+import { withMigrationsImages } from '../built-images.ts';
 import { bundleOf } from '../bundle.ts';
 import type { ClusterFile } from '../cluster-file.ts';
-import { migrationsForImage } from '../migration-files.ts';
+import { migrationsForImages } from '../migration-files.ts';
 import { migrationsImage } from './migrations-image.ts';
 
 const TABLE = 'CREATE TABLE a (id INT);\n';
@@ -39,7 +39,7 @@ async function folderWith(
 test('only migrations that do not fit a ConfigMap, and have no image, get one', async () => {
   const needsImage = async (...content: Parameters<typeof folderWith>): Promise<boolean> => {
     await using file = await folderWith(...content);
-    return (await migrationsForImage(file)) !== undefined;
+    return (await migrationsForImages(file)).length > 0;
   };
   assert.equal(await needsImage({ 'V1__a.sql': TABLE }), false);
   assert.equal(await needsImage(LARGE, { image: 'own' }), false);
@@ -50,7 +50,10 @@ test('only migrations that do not fit a ConfigMap, and have no image, get one', 
 test('the App gets the image in place of a ConfigMap', async () => {
   await using file = await folderWith(LARGE);
   await assert.rejects(bundleOf(file, 'shop'), /deploy --registry REGISTRY builds it/);
-  const { spec, files } = await bundleOf(withMigrationsImage(file, 'built'), 'shop');
+  const { spec, files } = await bundleOf(
+    withMigrationsImages(file, [{ additional: undefined }], () => 'built'),
+    'shop',
+  );
   assert.deepEqual([spec['migrations'], files], [{ path: './migrations', image: 'built' }, []]);
   assert.deepEqual((await bundleOf(await asDeployed(file, spec), 'shop')).spec, spec);
 });
@@ -61,14 +64,17 @@ test("the image has files that anyone may read, and neither Flyway's password no
   const settings = 'flyway.password=secret\nflyway.placeholders.site=x\n';
   await using file = await folderWith({ ...LARGE, 'flyway.conf': settings, '.env': 'A=secret' });
   let folder = '';
-  await migrationsImage('shop', (await migrationsForImage(file)) ?? {}, 'linux/amd64', {}).withInput(
-    async ({ context }) => {
-      folder = join(context, 'migrations');
-      assert.deepEqual((await readdir(folder)).toSorted(), ['V1__a.sql', 'flyway.conf']);
-      assert.equal(await readFile(join(folder, 'flyway.conf'), 'utf8'), 'flyway.placeholders.site=x\n');
-      for (const name of ['.', 'V1__a.sql']) assert.ok((await stat(join(folder, name))).mode & 0o004);
-    },
-  );
+  await migrationsImage(
+    'shop',
+    (await migrationsForImages(file))[0]?.contents ?? {},
+    'linux/amd64',
+    {},
+  ).withInput(async ({ context }) => {
+    folder = join(context, 'migrations');
+    assert.deepEqual((await readdir(folder)).toSorted(), ['V1__a.sql', 'flyway.conf']);
+    assert.equal(await readFile(join(folder, 'flyway.conf'), 'utf8'), 'flyway.placeholders.site=x\n');
+    for (const name of ['.', 'V1__a.sql']) assert.ok((await stat(join(folder, name))).mode & 0o004);
+  });
   assert.ok(folder !== '' && !existsSync(folder));
 });
 

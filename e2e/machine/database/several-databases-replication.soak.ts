@@ -1,0 +1,3 @@
+import { severalDatabases } from './several-databases.ts';
+
+severalDatabases('replication');
