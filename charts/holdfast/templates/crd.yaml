@@ -519,7 +519,7 @@ spec:
                       databases:
                         type: array
                         maxItems: 31
-                        description: The databases that the service reaches, by default the main one. The first is in DATABASE_URL, and each other in NAME_DATABASE_URL.
+                        description: The databases that it reaches, by default the main one. The first is in DATABASE_URL.
                         items:
                           type: string
                           pattern: ^[A-Za-z0-9_][A-Za-z0-9_-]*$

@@ -137,10 +137,10 @@ export function severalDatabases(topology: 'single' | 'replication' | 'galera'):
     });
 
     it('dumps one database, and imports the dump into the same one', async () => {
-      await must(app, 'database', 'dump', 'accounts.sql', '--database', 'accounts');
-      assert.doesNotMatch(readFileSync(join(app.path, 'accounts.sql'), 'utf8'), /orders/);
+      await must(app, 'database', 'dump', '../accounts.sql', '--database', 'accounts');
+      assert.doesNotMatch(readFileSync(join(app.path, '../accounts.sql'), 'utf8'), /orders/);
       await as('login', 'INSERT INTO users (id) VALUES (4)');
-      await must(app, 'database', 'import', 'accounts.sql', '--database', 'accounts', '--replace');
+      await must(app, 'database', 'import', '../accounts.sql', '--database', 'accounts', '--replace');
       assert.deepEqual(await contents(), ['1,2,3', '1']);
     });
 

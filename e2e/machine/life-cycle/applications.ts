@@ -128,6 +128,17 @@ function migrationsOf({ migrations, platform }: Application, { schema }: Release
   return { path: './migrations', ...(platform === 'helm' && { configMap }) };
 }
 
+/** It records each payment in a second database too. The previous release has only one. */
+export function hasAudit({ upgrade }: Application): boolean {
+  return !upgrade;
+}
+
+function auditMigrations({ migrations, platform }: Application): object {
+  return migrations === 'command' || platform === 'helm'
+    ? { run: 'node server.cjs migrate-audit' }
+    : { path: './audit' };
+}
+
 function databaseOnCluster(
   { settings, upgrade, platform, isOnCloud }: Application,
   { topology }: Release,
@@ -150,6 +161,7 @@ function databaseOf(application: Application, release: Release): object {
     name: 'payments',
     memory: '32Mi',
     storage,
+    ...(hasAudit(application) && { additional: { audit: { migrations: auditMigrations(application) } } }),
     ...(platform && databaseOnCluster(application, release)),
     ...(topology === 'galera' && migrations === 'command' && { writers: 'all' }),
     ...(settings && { settings: { innodb_default_row_format: rowFormat, max_connections: 90 } }),
@@ -272,6 +284,7 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
     ...rolloutOf(application, release),
     databaseVariables: 'url',
+    ...(hasAudit(application) && { databases: ['payments', 'audit'] }),
     ...(hasCache(application) && { dependsOn: ['cache'] }),
     ...(migrations === 'command' && volume && { changesSchema: true }),
     ...(platform && { ...PLACEMENT, serviceAccount: 'default', port: 8000 }),

@@ -1,6 +1,6 @@
 /**
  * The application whose life is tested. A payment is a row and a file, and a visit counts in the user's session. With the argument
- * `migrate` it is a framework's migrator, with `interest` a job, with `cache` a TCP service, and with `rates` an HTTP/2 service.
+ * `migrate` or `migrate-audit` it is a framework's migrator, with `interest` a job, with `cache` a TCP service, and with `rates` an HTTP/2 service.
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -12,8 +12,10 @@ import { sessionsFromEnvironment } from '@holdfast/sessions/testing';
 
 const { DATABASE_URL = '', HOLDFAST_VOLUME_RECEIPTS: receipts, VERSION, TOKEN, MAIL, SCHEMA } = process.env;
 
-async function query(sql: string, values: unknown[] = []): Promise<RowDataPacket[]> {
-  const connection = await createConnection(DATABASE_URL);
+const { AUDIT_DATABASE_URL: audit } = process.env;
+
+async function query(sql: string, values: unknown[] = [], url = DATABASE_URL): Promise<RowDataPacket[]> {
+  const connection = await createConnection(url);
   return (await connection.query<RowDataPacket[]>(sql, values).finally(() => connection.destroy()))[0];
 }
 
@@ -30,6 +32,7 @@ async function migrate(): Promise<void> {
 
 async function pay(id: string): Promise<object> {
   if (receipts !== undefined) await writeFile(join(receipts, id), `receipt ${id}`, { flush: true });
+  if (audit !== undefined) await query('REPLACE INTO audited VALUES (?)', [id], audit);
   return query('INSERT INTO payments (id) VALUES (?)', [id]);
 }
 
@@ -38,7 +41,15 @@ async function contents(): Promise<object> {
   for (const name of receipts === undefined ? [] : await readdir(receipts))
     if (!name.startsWith('.') && name !== 'lost+found')
       files[name] = await readFile(join(receipts ?? '', name), 'utf8');
-  return { rows: await query('SELECT * FROM payments'), files, version: VERSION, token: TOKEN, mail: MAIL };
+  const audited = audit && (await query('SELECT id FROM audited', [], audit)).map(({ id }) => String(id));
+  return {
+    rows: await query('SELECT * FROM payments'),
+    audited,
+    files,
+    version: VERSION,
+    token: TOKEN,
+    mail: MAIL,
+  };
 }
 
 function serve(): void {
@@ -67,6 +78,8 @@ function serveWithoutState(server: Server): void {
 }
 
 if (process.argv[2] === 'migrate') void migrate();
+else if (process.argv[2] === 'migrate-audit')
+  void query('CREATE TABLE IF NOT EXISTS audited (id VARCHAR(40) PRIMARY KEY)', [], audit);
 else if (process.argv[2] === 'interest') void pay(`interest-${VERSION}`);
 else if (process.argv[2] === 'cache') serveWithoutState(createServer());
 else if (process.argv[2] === 'rates')

@@ -8,6 +8,7 @@ import {
   hasDisk,
   type Application,
   type Release,
+  hasAudit,
   hasCanaries,
 } from './applications.ts';
 import type { Owner } from './owner.ts';
@@ -194,6 +195,15 @@ export const EVENTS = {
     const sql = 'INSERT INTO payments SELECT * FROM payments_restored; DROP TABLE payments_restored';
     await owner.exits(0, `holdfast database shell -e '${sql}'`);
   },
+  async 'restore of one database'(owner) {
+    const time = await owner.untilArchived();
+    const { audited } = owner.model.data;
+    await owner.use();
+    await owner.untilArchived();
+    await owner.advised(`holdfast restore --database audit --to ${time}`);
+    instancesAreReplaced(owner);
+    owner.model.data.audited = audited;
+  },
   async 'staging copy'(owner) {
     const { application, place, model } = owner;
     await using staging = await place.staging();
@@ -272,6 +282,7 @@ export function canHappen(event: EventName, application: Application): boolean {
   if (event === 'crash and restore during a canary')
     return hasCanaries(application) && !application.isOnCloud;
   if (event === 'job') return job;
+  if (event === 'restore of one database') return hasAudit(application);
   // The cluster scenario `site-example` has Helm.
   if (event === 'move to another site and back') return canMove(application);
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.

@@ -133,6 +133,7 @@ test('the model notices every kind of loss', () => {
     { rows: [...good.rows, { id: 'b', token: 'z' }] },
     { files: {} },
     { entries: ['a'] },
+    { audited: ['a'] },
     { version: '2' },
     { token: 'u' },
     { mail: 'm' },

@@ -10,6 +10,8 @@ export interface Data {
   files: Record<string, string>;
   /** The keys of the ledger's entries, in order. */
   entries: string[];
+  /** The payments in the second database, if the application has one. */
+  audited: string[] | undefined;
 }
 
 /** What the application and the ledger return. */
@@ -17,13 +19,14 @@ export interface Contents {
   readonly rows: readonly Row[];
   readonly files: Readonly<Record<string, string>>;
   readonly entries: readonly string[];
+  readonly audited?: readonly string[];
   readonly version: string;
   readonly token?: string;
   readonly mail?: string;
 }
 
 export class Model {
-  data: Data = { rows: {}, files: {}, entries: [] };
+  data: Data = { rows: {}, files: {}, entries: [], audited: undefined };
   version = '1';
   columns = ['id'];
   mail: string | undefined;
@@ -33,6 +36,7 @@ export class Model {
 
   paid(id: string, hasFile: boolean): void {
     this.data.rows[id] = { id };
+    this.data.audited = this.data.audited && [...this.data.audited, id].toSorted();
     if (hasFile) this.data.files[id] = `receipt ${id}`;
   }
 
@@ -46,14 +50,14 @@ export class Model {
     this.#sessions.clear();
   }
 
-  check({ rows, files, entries, version, token, mail }: Contents): void {
+  check({ rows, files, entries, audited, version, token, mail }: Contents): void {
     const found = Object.fromEntries(rows.map((row) => [row['id'] ?? '', row]));
     const expected = Object.entries(this.data.rows).map(([id, known]) => {
       const unseen = this.columns.map((column) => [column, found[id]?.[column] ?? 'a value']);
       return [id, { ...Object.fromEntries(unseen), ...known }];
     });
     assert.deepEqual(
-      { rows: found, files, entries, version, token, mail },
+      { rows: found, files, entries, audited: audited?.toSorted(), version, token, mail },
       {
         ...this.data,
         rows: Object.fromEntries(expected) as unknown,

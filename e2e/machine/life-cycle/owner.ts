@@ -8,7 +8,7 @@ import { until } from '@holdfast/testing/until';
 import { runProgram } from '../../kubernetes/support/new-user.ts';
 import type { Result } from '@holdfast/machine/testing/app-folder';
 import { followAdvice } from './advice.ts';
-import { fileOf, hasDisk, hasRates, type Application, type Release } from './applications.ts';
+import { fileOf, hasAudit, hasDisk, hasRates, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
 import type { Place, Staging } from './places.ts';
 import { hasMetSwitchover, repeatAfter, type Reply } from './switchover.ts';
@@ -47,7 +47,11 @@ export class Owner {
     const entryPoints = [join(import.meta.dirname, 'bank-server.ts')];
     const outfile = join(place.folder.path, 'server.cjs');
     await build({ entryPoints, bundle: true, platform: 'node', outfile });
-    return new Owner(application, place);
+    const owner = new Owner(application, place);
+    if (!hasAudit(application)) return owner;
+    await place.folder.write('audit/V1__audited.sql', 'CREATE TABLE audited (id VARCHAR(40) PRIMARY KEY);\n');
+    owner.model.data.audited = [];
+    return owner;
   }
 
   /** Returns the same owner at a staging copy, which must hold what the original does. */

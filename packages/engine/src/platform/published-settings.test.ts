@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { POLICY_KEY } from '@holdfast/mariadb-ha/testing';
 import { declaredUser, serviceUser } from '@holdfast/mariadb/accounts';
 import type { App } from '@holdfast/spec';
+import { accessIn } from '@holdfast/mariadb-ha/settings';
+import type { DatabaseSettings } from '@holdfast/mariadb/options';
 import { appFromData } from '@holdfast/spec/parse';
 import { publishedSettings } from './published-settings.ts';
 
@@ -37,4 +39,29 @@ test('an account cannot have the name of a service or the migrator, nor an exter
     assert.throws(() => appWith({}, { accounts: { [name]: { access: 'read' } } }), /choose another name/);
   const external = { topology: 'external', url: { from: 'URL' }, accounts: { analyst: { access: 'read' } } };
   assert.throws(() => appWith({}, external), /database.accounts: remove it/);
+});
+
+test('a service keeps the database that it leaves until its old instances have gone, and a person does not', () => {
+  const withDatabases = (databases?: string[]) =>
+    appFromData({
+      name: 'shop',
+      services: { web: { run: 'web', databases } },
+      database: {
+        topology: 'single',
+        accounts: { ann: { access: 'read', databases } },
+        ...(databases && { additional: { accounts: {} } }),
+      },
+    });
+  const reached = (settings: DatabaseSettings) =>
+    ['holdfast-service-web', 'holdfast-reader-ann'].map((user) => accessIn(settings)?.byUser[user]);
+  const [before, after] = [withDatabases(), withDatabases(['accounts'])];
+  const moving = publishedSettings(after, publishedSettings(before));
+  assert.deepEqual(reached(moving), [['accounts', 'shop'], ['accounts']]);
+  assert.deepEqual(publishedSettings(after, moving), moving);
+  assert.deepEqual(reached(publishedSettings(after)), [['accounts'], ['accounts']]);
+  assert.deepEqual(reached(publishedSettings(before, publishedSettings(after))), [
+    ['shop', 'accounts'],
+    ['shop'],
+  ]);
+  assert.deepEqual(publishedSettings(before, publishedSettings(before)), publishedSettings(before));
 });

@@ -277,9 +277,7 @@ export const service = group('run, image and more', {
     .describe('With false, the service gets no database account and no DATABASE_ variables.'),
   databases: databaseNames
     .optional()
-    .describe(
-      'The databases that the service reaches, by default the main one. The first is in DATABASE_URL, and each other in NAME_DATABASE_URL.',
-    ),
+    .describe('The databases that it reaches, by default the main one. The first is in DATABASE_URL.'),
   databaseProxy: trueOrFalse
     .optional()
     .describe(

@@ -21,13 +21,15 @@ export interface MigrationJobCommand {
   readonly database: AppDatabase;
 }
 
+/** Migration files from an image or a ConfigMap take precedence. The command then only runs on a machine. */
 export function migrationCommand(
   app: App,
   database: AppDatabase = requireDatabase(app),
 ): MigrationJobCommand | undefined {
-  const { run } = database.migrations ?? {};
+  const { run, image, configMap } = database.migrations ?? {};
   const service = migratingService(app, database);
-  return run === undefined || service === undefined ? undefined : { run, service, database };
+  if (run === undefined || service === undefined || (image ?? configMap) !== undefined) return undefined;
+  return { run, service, database };
 }
 
 /** The hash names the Job, so another order would run the command again. */

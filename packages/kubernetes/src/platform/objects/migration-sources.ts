@@ -13,7 +13,6 @@ export type ClusterMigrations = DatabaseSet &
     | { readonly command: MigrationJobCommand; readonly files?: undefined }
   );
 
-/** Migration files from an image or a ConfigMap take precedence. A command beside them only runs on a machine. */
 export function clusterMigrations(app: App): ClusterMigrations[] {
   return migratedDatabases(app).flatMap((database): ClusterMigrations[] => {
     const { name, isMain, migrations } = database;
@@ -34,9 +33,7 @@ export function migrationFilesOf(app: App): FilesByDatabase {
 
 /** Returns whether a Job runs a command for any database. */
 export function runsMigrationCommand(app: App): boolean {
-  return migratedDatabases(app).some(
-    ({ migrations }) => migrations.run !== undefined && !filesOf(migrations),
-  );
+  return migratedDatabases(app).some((database) => migrationCommand(app, database) !== undefined);
 }
 
 function filesOf({ image, configMap }: Migrations): MigrationFiles | undefined {

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { relative, resolve } from 'node:path';
 import type { CodeQuestion } from '@holdfast/engine/platform';
-import { migratedDatabases } from '@holdfast/spec';
+import { databasesOf, migratedDatabases } from '@holdfast/spec';
 import { workingFolder } from './working-folder.ts';
 
 /** What a running program, or a change of only the configuration, writes. Any other file counts as code. */
@@ -23,6 +23,7 @@ export function changedCode(
   const own = workingFolder(service, folder);
   const others = apps.flatMap((app) => [
     ...migratedDatabases(app).map(({ migrations }) => resolve(folder, migrations.path)),
+    ...databasesOf(app).flatMap(({ initialData = [] }) => initialData.map((file) => resolve(folder, file))),
     ...(app.backup === undefined ? [] : [resolve(folder, app.backup.to)]),
     ...app.services.filter(({ name }) => name === service.name).map((one) => workingFolder(one, folder)),
   ]);
