@@ -12,6 +12,7 @@ export {
   type QuantitySchema,
 } from '../src/schema/schema-terms.ts';
 export { build, COMPONENT_NAMES, RESERVED_VARIABLES } from '../src/schema/service-schema.ts';
+export { routeKey } from '../src/schema/router-schema.ts';
 export { smoke } from '../src/schema/smoke-schema.ts';
 export { secretKey, secretName } from '../src/schema/value-source.ts';
 export { parseWithSchema } from '../src/parse-with-schema.ts';

@@ -1,78 +1,34 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { parse, stringify } from 'yaml';
-import { UserError, valueAt } from '@holdfast/base';
+import { stringify } from 'yaml';
+import { UserError } from '@holdfast/base';
 import { shellWord } from '@holdfast/base/text';
 import { parseApp } from '@holdfast/spec/parse';
 import { inSoak } from '@holdfast/testing/soak';
-import { inspectFolder } from '../inspect-folder.ts';
-import { composeFile, type ComposeResult } from './compose-file.ts';
-import { inspectCompose } from './inspect-compose.ts';
-import type { ImageConfig } from './image-config.ts';
+import {
+  awaiting,
+  BUILT,
+  DB,
+  DOCKERFILE,
+  FOR_A_MACHINE,
+  project,
+  secret,
+  translate,
+  WEB,
+} from '../../test/compose-projects.ts';
+import { composeFile } from './compose-file.ts';
 import { interpolate } from './project/interpolate.ts';
 import { readable } from './project/placeholder.ts';
 import { loadProject } from './project/load-project.ts';
 import { splitWords } from './shell-words.ts';
 
-interface Outcome extends ComposeResult {
-  /** Returns a part of the generated file, by its dotted path. */
-  readonly at: (path: string) => unknown;
-  readonly said: string;
-}
-
-/** Every password in these tests is hunter2. */
-async function translate(
-  files: Readonly<Record<string, string | Buffer>>,
-  images: Readonly<Record<string, ImageConfig>> = {},
-): Promise<Outcome> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-compose-'));
-  try {
-    for (const [name, text] of Object.entries(files)) {
-      await mkdir(dirname(join(folder, name)), { recursive: true });
-      await writeFile(join(folder, name), text);
-    }
-    const facts = { ...(await inspectFolder(folder)), folderName: 'shop' };
-    const project = await inspectCompose(folder, facts.files, {
-      shell: {},
-      lookUpImage: async (image) => images[image] ?? 'unknown',
-    });
-    assert.ok(project);
-    const result = composeFile(project, facts);
-    parseApp(result.text, 'holdfast.yaml');
-    assert.doesNotMatch(JSON.stringify(result), /hunter2|[\uE000-\uE0FF]/);
-    const at = (path: string): unknown => valueAt(parse(result.text), ...path.split('.'));
-    return { ...result, at, said: result.notes.join('\n') };
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-}
-
 function sample(name: string): string {
   return readFileSync(new URL(`samples/${name}.yaml`, import.meta.url), 'utf8');
 }
 
-function project(services: object): Record<string, string> {
-  return { 'compose.yaml': stringify({ services }) };
-}
-
-function secret(key: string): object {
-  return { secret: 'shop-compose', key };
-}
-
-const DB = {
-  image: 'mariadb',
-  environment: { MARIADB_DATABASE: 'shop', MARIADB_USER: 'ann', MARIADB_PASSWORD: 'hunter2' },
-};
-const WEB = { image: 'a/web', ports: [80] };
-const BUILT = { build: '.', ports: ['3000:3000'] };
-const DOCKERFILE = { Dockerfile: 'FROM node\nCOPY . /app\n' };
-const FOR_A_MACHINE = { ...DOCKERFILE, 'server.js': '' };
 const ALONE = { instances: { min: 1, max: 1 }, strategy: 'recreate' };
 const DATABASE_ADDRESS = { template: '${DATABASE_HOST}:${DATABASE_PORT}' };
 
@@ -179,6 +135,7 @@ test('a scheduler runs once, even with replicas or a port', async () => {
 test("Nextcloud's env file is passed on, and Redis runs alone", async () => {
   const { at, said } = await translate({
     'compose.yaml': sample('nextcloud'),
+    'compose.override.yaml': stringify({ services: { app: awaiting('redis') } }),
     'db.env': 'MYSQL_PASSWORD=hunter2\nMYSQL_DATABASE=cloud\nMYSQL_USER=cloud\nTZ=UTC\n',
   });
   assert.deepEqual(at('services.app.envFrom'), [{ file: 'db.env' }]);
@@ -210,6 +167,7 @@ test('a Laravel application shares its anchors and its image with the worker', a
   const Dockerfile = 'FROM php:8 AS base\nUSER 33\nFROM base AS production\nFROM base AS dev\nUSER root\n';
   const { at, said, builds } = await translate({
     'compose.yaml': sample('laravel'),
+    'compose.override.yaml': stringify({ services: { migrate: awaiting('laravel.test') } }),
     Dockerfile,
     artisan: '',
   });
@@ -499,7 +457,11 @@ test('containers that run once become the migration in their order, unless they 
 test('a service gets what its image and its Dockerfile declare', async () => {
   const { at, said } = await translate(
     {
-      ...project({ web: { build: { args: ['TAG=2'] } }, other: WEB, db: { ...DB, image: 'a/store' } }),
+      ...project({
+        web: { build: { args: ['TAG=2'] } },
+        other: { ...WEB, ...awaiting('web') },
+        db: { ...DB, image: 'a/store' },
+      }),
       Dockerfile: 'ARG TAG=1\nFROM a/base:$TAG\nENV DB_HOST db\nHEALTHCHECK --timeout=7s \\\n CMD check\n',
     },
     {
@@ -615,6 +577,7 @@ test('whatever the Compose file says, the result is valid', async () => {
     envFiles: new Map(),
     dockerfiles: new Map(),
     sources: new Map(),
+    flywayFiles: new Map(),
     folders: new Map(),
     ignoredFiles: new Set<string>(),
   };

@@ -1,17 +1,22 @@
 /** Works out which server and which of its databases a service's variables refer to. Pure. */
 import { filled } from './project/placeholder.ts';
 import { HOST_WORD, isOneOf, referencesIn } from './references.ts';
-import type { SourceFiles } from './source-files.ts';
 import type { KeptService } from './translation.ts';
 
+const NAME_VARIABLE = /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i;
+const OTHER_PRODUCT = /POSTGRES|^PG|MONGO|REDIS|INFLUX/i;
 const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
 
 /** For each part of an account: the names that hold it in a client, and in the database's container. */
 const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: RegExp])[] = [
   ['PASSWORD', /(PASS|PASSWD|PASSWORD|PWD|PW)(_+FILE)?$/i, /^(MYSQL|MARIADB)_(ROOT_)?PASSWORD(_FILE)?$/],
   ['USER', /(USER(_?NAME)?|LOGIN)(_+FILE)?$/i, /^(MYSQL|MARIADB)_USER(_FILE)?$/],
-  ['NAME', /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
+  ['NAME', NAME_VARIABLE, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
 ];
+
+export function isNameVariable(name: string): boolean {
+  return NAME_VARIABLE.test(name) && !OTHER_PRODUCT.test(name);
+}
 
 export function pointsAt(value: string, { hosts }: Pick<KeptService, 'hosts'>): boolean {
   return isOneOf(hosts, value) || referencesIn(value, hosts).length > 0;
@@ -47,13 +52,13 @@ export function credentialPart(
 }
 
 function isSwitch(name: string, value: string): boolean {
+  // Keycloak's KC_DB chooses the driver.
+  if (/(^|_)DB$/i.test(name) && /^(mysql|mariadb)$/i.test(value)) return true;
   return /EMPTY|RANDOM/i.test(name) || /^(true|false|yes|no|[01])$/i.test(value);
 }
 
 function isForDatabase(name: string, value: string, isSame: boolean): boolean {
-  return (
-    DATABASE_WORD.test(name) && !/POSTGRES|^PG|MONGO|REDIS|INFLUX/i.test(name) && (isSame || value === 'root')
-  );
+  return DATABASE_WORD.test(name) && !OTHER_PRODUCT.test(name) && (isSame || value === 'root');
 }
 
 /** Matches what precedes the database's name in a URL, a Go DSN or a list of keys and values, and then the name. */
@@ -70,47 +75,4 @@ export function databasesOf(service: KeptService, database: KeptService): string
     if (value !== '' && credentialPart(name, value, service, database) === 'NAME') return [value];
     return pointsAt(value, database) ? databasesIn(value) : [];
   });
-}
-
-/** Holdfast has one database: the one that the server creates, or else the first that a service names, if possible not for tests. */
-export function liveDatabase(
-  services: readonly KeptService[],
-  database: KeptService,
-  sources: SourceFiles,
-): string | undefined {
-  const used = services.flatMap((service) => databasesOf(service, database));
-  const ofScripts = database.files.flatMap(
-    ({ text = '' }) =>
-      /^\s*(?:USE|CREATE\s+(?:DATABASE|SCHEMA)(?:\s+\/\*.*?\*\/|\s+IF\s+NOT\s+EXISTS)?)\s+`?([\w-]+)/im.exec(
-        text,
-      )?.[1] ?? [],
-  );
-  const created = ['MARIADB_DATABASE', 'MYSQL_DATABASE', 'MARIADB_DATABASE_FILE', 'MYSQL_DATABASE_FILE'];
-  return (
-    [
-      ...created.map((name) => database.variables[name]),
-      ...[...used, ...ofScripts].filter((name) => !/test/i.test(name)),
-      ...used,
-      ...ofScripts,
-    ].find(Boolean) ?? databaseInCode(services, database, sources)
-  );
-}
-
-/** Rails and Hibernate create the database that their own settings name. */
-function databaseInCode(
-  services: readonly KeptService[],
-  database: KeptService,
-  sources: SourceFiles,
-): string | undefined {
-  const stage = services.map(({ variables }) => variables['RAILS_ENV']).find(Boolean) ?? 'development';
-  const names = [...sources].flatMap(([path, text]) => {
-    if (!path.endsWith('database.yml'))
-      return text
-        .split('\n')
-        .filter((line) => /mysql|mariadb|tcp\(|server=/i.test(line) && pointsAt(line, database))
-        .flatMap(databasesIn);
-    const section = text.split(/^(?=\w)/m).find((part) => part.startsWith(`${stage}:`)) ?? '';
-    return /^ +database: *["']?([\w-]+)["']? *$/m.exec(section)?.[1] ?? [];
-  });
-  return names.find((name) => /^[\w-]+$/.test(name));
 }

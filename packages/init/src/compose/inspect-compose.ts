@@ -5,6 +5,7 @@ import type { Environment } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
 import { readEnvFile, readText } from '@holdfast/spec/parse';
 import { ignoreRules } from '../build-context/context-entries.ts';
+import { readFlywayFiles } from './flyway-files.ts';
 import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './image-config.ts';
 import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';
@@ -34,6 +35,8 @@ export interface ComposeFacts extends Project {
   readonly dockerfiles: ReadonlyMap<string, string>;
   /** A sample of the code in the build contexts and the mounted folders. */
   readonly sources: SourceFiles;
+  /** The SQL and configuration files in and around what Flyway containers mount or copy. */
+  readonly flywayFiles: SourceFiles;
   /** The folders in the mounted ones. */
   readonly folders: ReadonlyMap<string, FileCounts>;
   /** The secret files that the project itself keeps out of its images. */
@@ -85,7 +88,8 @@ export async function inspectCompose(
   const codeFolders = services.flatMap((service) => codeFoldersOf(service, dockerfiles));
   const dotenvs = codeFolders.map((path) => join(path, '.env'));
   const secretFiles = codeFolders.flatMap((path) => SECRET_FILES.map((name) => join(path, name)));
-  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...secretFiles], inspect);
+  const configs = services.flatMap((service) => copiedConfigsOf(service, dockerfiles));
+  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...secretFiles, ...configs], inspect);
   const inFolders = [...paths].flatMap(([path, found]) =>
     found.kind === 'folder' ? (found.files ?? []).map((file) => join(path, file)) : [],
   );
@@ -99,6 +103,12 @@ export async function inspectCompose(
     folders: await readFolders(
       folder,
       codeFolders.filter((path) => mounts.some(({ source }) => source === path)),
+    ),
+    flywayFiles: await readFlywayFiles(
+      folder,
+      services
+        .filter((service) => /\bflyway\b/.test(baseImageOf(service, dockerfiles)))
+        .flatMap((service) => codeFoldersOf(service, dockerfiles)),
     ),
     ignoredFiles: await ignoredFiles(codeFolders, read),
     unread: others.filter((name) => !project.names.includes(name)),
@@ -133,6 +143,13 @@ function codeFoldersOf(service: ComposeService, dockerfiles: ComposeFacts['docke
     ...(build === undefined ? [] : ['.', ...copied].map((path) => join(build.context ?? '.', path))),
     ...volumes.flatMap(({ type, source = '' }) => (type === 'bind' ? [source] : [])),
   ].filter((path) => !/^[/~]/.test(path));
+}
+
+/** Returns the paths in the project that a Dockerfile copies into the configuration of a web server. */
+export function copiedConfigsOf(service: ComposeService, dockerfiles: ComposeFacts['dockerfiles']): string[] {
+  return (builtConfig({}, service, dockerfiles).copied ?? [])
+    .filter(({ target }) => /\/(etc\/(nginx|apache2|httpd|caddy|haproxy)|apache2\/conf)(\/|$)/.test(target))
+    .flatMap(({ sources }) => sources.map((path) => join(service.build?.context ?? '.', path)));
 }
 
 /** Start-up SQL and option files that a database's Dockerfile copies count as mounted, unless a mount hides them. */

@@ -1,15 +1,18 @@
-/** Decides which Compose services are kept, and their names and ports. Pure. */
+/** Decides which Compose services are kept, and their names. Pure. */
 import { posix } from 'node:path';
 import { entriesOf, keysOf, valueAt } from '@holdfast/base';
 import { COMPONENT_NAMES } from '@holdfast/spec/schema';
 import { freeName, toLabel } from '../recognise.ts';
 import { pointsAt } from './database-use.ts';
-import { dotenvOf, isActive, type ComposeFacts } from './inspect-compose.ts';
-import { imageFacts, isDatabaseServer, speaksHttp, type ImageFacts } from './known-images.ts';
+import { isDockerProxy, proxiedBy } from './docker-proxies.ts';
+import { copiedConfigsOf, dotenvOf, isActive, type ComposeFacts } from './inspect-compose.ts';
+import { imageFacts, isDatabaseServer, speaksHttp } from './known-images.ts';
 import { mountedFiles } from './mounted-files.ts';
-import type { ComposeMount, ComposePort, ComposeService } from './project/compose-schema.ts';
-import { HOST_WORD, referencesIn } from './references.ts';
-import type { Note, KeptService, KeptPort } from './translation.ts';
+import type { ComposeMount, ComposeService } from './project/compose-schema.ts';
+import { HOST_WORD } from './references.ts';
+import { portsOf } from './service-ports.ts';
+import { sourcesIn } from './source-files.ts';
+import type { Note, KeptService } from './translation.ts';
 
 type Container = Pick<KeptService, 'source' | 'variables'>;
 
@@ -45,6 +48,8 @@ export function keptServices(facts: ComposeFacts, note: Note): KeptService[] {
         isServer,
         hosts: hostsOf(composeName, source, all),
         files: mountedFiles(source, facts),
+        configs: configsOf(source, facts),
+        proxied: proxiedBy(source, variables),
       },
     ];
   });
@@ -52,22 +57,20 @@ export function keptServices(facts: ComposeFacts, note: Note): KeptService[] {
   const database = servers.find(({ composeName }) => !/test|slave|replica/i.test(composeName)) ?? servers[0];
   const taken = new Set(COMPONENT_NAMES);
   return kept.map((service) => {
-    const { composeName, source, image, hosts, variables, isServer } = service;
+    const { composeName, source, image, isServer } = service;
     const name = freeName(toLabel(composeName) ?? 'service', taken);
     taken.add(name);
     if (name !== composeName && service !== database)
       note(`services.${composeName}`, `is now called ${name}`);
     const texts = kept.filter((other) => other !== service).flatMap(textsOf);
-    // A service need not declare the ports on which others call it.
-    const called = texts.flatMap((text) => referencesIn(text, hosts)).flatMap(({ port }) => port ?? []);
-    // PHP-FPM's image often also declares the port of a tool that nothing starts.
-    const isFpm = image.isFpm && called.includes(9000);
-    const ports = portsOf(source, { ...image, port: isServer ? 3306 : isFpm ? 9000 : image.port }, [
-      ...called,
-      ...(isServer ? [3306] : []),
-      Number(variables['PORT']),
-    ]);
-    const isHttp = ports[0] !== undefined && speaksHttp(ports[0].port, image) && !isServer;
+    const code = source.build === undefined ? [] : sourcesIn(facts.sources, source.build.context ?? '.');
+    const ports = portsOf(
+      service,
+      texts,
+      code.map(([, text]) => text),
+    );
+    const [main] = ports;
+    const isHttp = main !== undefined && speaksHttp(main.port, image) && main.isTls !== true && !isServer;
     return { ...service, name, ports, isHttp, isDatabase: service === database };
   });
 }
@@ -76,7 +79,22 @@ type Services = readonly (readonly [string, ComposeService])[];
 
 function whyLeftOut(service: ComposeService, facts: ComposeFacts): string | undefined {
   if (!isActive(service, facts)) return 'it starts only with a profile';
-  return (service.image ?? service.build) === undefined ? 'it has no image or build of its own' : undefined;
+  if ((service.image ?? service.build) === undefined) return 'it has no image or build of its own';
+  if (isDockerProxy(service, imageFacts(service, facts)))
+    return "it needs Docker's socket; the router takes its place, with `routes` and `router.tls`";
+  const command = [service.entrypoint, service.command].flat().join(' ').trim();
+  const isEmptyImage =
+    service.build === undefined && /^(alpine|busybox|tianon\/true)(:|$)/.test(service.image ?? '');
+  return isEmptyImage && /^((\/bin\/)?true)?$/.test(command) ? 'it runs nothing' : undefined;
+}
+
+function configsOf(service: ComposeService, { dockerfiles, paths }: ComposeFacts): string[] {
+  return copiedConfigsOf(service, dockerfiles).flatMap((path) => {
+    const found = paths.get(path);
+    const files =
+      found?.kind === 'folder' ? (found.files ?? []).map((name) => posix.join(path, name)) : [path];
+    return files.map((file) => paths.get(file)).flatMap((one) => (one?.kind === 'file' && one.text) || []);
+  });
 }
 
 /** `volumes_from` also shares the volumes without a name, which are named after the service that has them. */
@@ -105,14 +123,18 @@ export function textsOf({
   source,
   variables,
   files,
-}: Pick<KeptService, 'source' | 'variables' | 'files'>): string[] {
+  configs,
+}: Pick<KeptService, 'source' | 'variables' | 'files' | 'configs'>): string[] {
   const pairs = Object.keys(variables)
     .filter((name) => HOST_WORD.test(name))
     .map((name) => `${variables[name]}:${variables[name.replace(HOST_WORD, 'PORT')]}`);
   const commands = [source.entrypoint, source.command, source.healthcheck?.test].map((words = []) =>
     words.join(' '),
   );
-  return [...Object.values(variables), ...pairs, ...commands, ...files.map(({ text = '' }) => text)];
+  const texts = [...files.map(({ text = '' }) => text), ...configs].map((text) =>
+    text.replaceAll(/^[ \t]*#.*/gm, ''),
+  );
+  return [...Object.values(variables), ...pairs, ...commands, ...texts];
 }
 
 export function hostsOf(name: string, source: ComposeService, all: Services): string[] {
@@ -127,42 +149,6 @@ export function hostsOf(name: string, source: ComposeService, all: Services): st
   ]
     .filter((host) => typeof host === 'string')
     .filter((host) => /^[\w.-]+$/.test(host) && host !== 'localhost');
-}
-
-export function isPlainTcp({ target, protocol = 'tcp' }: ComposePort): boolean {
-  return /^\d+$/.test(target) && protocol === 'tcp';
-}
-
-function portsOf(source: ComposeService, image: ImageFacts, others: readonly number[]): KeptPort[] {
-  const declared = [...(source.ports ?? []), ...(source.expose ?? [])].filter(isPlainTcp).map(toKeptPort);
-  // A worker often shares the image and the variables of a server, and differs only in its command.
-  const hasOwnCommand = (source.entrypoint ?? source.command) !== undefined;
-  const called = others.slice(0, -1);
-  const variable = others.slice(-1);
-  // With a command of its own, the image of a database runs a client.
-  const isStore =
-    image.port !== undefined && image.port !== 3306 && !speaksHttp(image.port, { ...image, isFpm: false });
-  const implied = hasOwnCommand && !isStore ? [] : [...variable, image.port ?? 0].filter((port) => port > 0);
-  const all: KeptPort[] = [...declared, ...called.map((port) => ({ port }))];
-  if (!all.some(({ port }) => speaksHttp(port, image)))
-    all.push(...implied.slice(0, 1).map((port) => ({ port })));
-  const distinct = all.filter(({ port }, index) => all.findIndex((other) => other.port === port) === index);
-  const rank = ({ port }: KeptPort): number =>
-    (port === image.port ? 0 : 2) + (speaksHttp(port, image) && port % 1000 !== 443 ? 0 : 1);
-  return distinct
-    .toSorted((a, b) => rank(a) - rank(b))
-    .map((port, index) =>
-      index === 0 ? port : { ...port, name: port.port === 22 ? 'ssh' : `port-${port.port}` },
-    );
-}
-
-function toKeptPort({ target, published = '', host_ip = '' }: ComposePort): KeptPort {
-  return {
-    port: Number(target),
-    // Compose gives each replica a port of a range, and here all instances share one.
-    published: /^[1-9]\d*(-\d+)?$/.test(published) ? Number.parseInt(published, 10) : undefined,
-    isLocal: /^127\.|::1\]?$/.test(host_ip),
-  };
 }
 
 /**

@@ -66,10 +66,19 @@ const DEFAULTS: readonly (readonly [image: RegExp, variables: Readonly<Record<st
   [/^adminer:/, { ADMINER_DEFAULT_SERVER: 'db' }],
 ];
 
-/** The usual ports of protocols other than HTTP. */
-const TCP_PORTS: ReadonlySet<number> = new Set([
-  21, 22, 25, 465, 587, 1025, 1883, 2222, 3306, 4222, 5432, 5672, 6379, 9092, 11_211, 27_017,
-]);
+const DATA_STORE_PORTS: ReadonlySet<number> = new Set([1433, 2181, 3306, 5432, 6379, 11_211, 26_379, 27_017]);
+
+/** The usual ports of protocols other than HTTP, debuggers included. */
+const TCP_PORTS: ReadonlySet<number> = DATA_STORE_PORTS.union(
+  new Set([
+    21, 22, 25, 53, 110, 143, 162, 389, 465, 514, 587, 636, 993, 995, 1025, 1883, 1935, 2222, 2345, 4222,
+    5005, 5671, 5672, 8883, 9092, 9229, 25_565, 50_051,
+  ]),
+);
+
+export function isDataStorePort(port: number): boolean {
+  return DATA_STORE_PORTS.has(port);
+}
 
 function shortName(image: string): string {
   return `${image.split('/').at(-1) ?? ''}:`.replace('@', ':');
@@ -114,6 +123,10 @@ export function hasNoDatabaseClient({ name }: ImageFacts): boolean {
   return /^(redis|valkey|keydb|memcached|postgres|mongo|rabbitmq|nginx|httpd|caddy|varnish|traefik|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch):/.test(
     shortName(name),
   );
+}
+
+export function isFlyway({ name }: Pick<ImageFacts, 'name'>): boolean {
+  return shortName(name).startsWith('flyway:');
 }
 
 export function isKeycloak({ name }: ImageFacts): boolean {
@@ -168,6 +181,7 @@ function assumed(image: string): ImageConfig {
   const set = (key: string | undefined): Record<string, object> => (key === undefined ? {} : { [key]: {} });
   return {
     User: isRoot ? 'root' : undefined,
+    WorkingDir: isFlyway({ name }) ? '/flyway' : undefined,
     ExposedPorts: set(known(PORTS, image)?.toString().concat('/tcp')),
     Volumes: image.includes('bitnami') ? {} : set(known(VOLUMES, image)),
     Entrypoint: isOfficial && name.startsWith('redis:') ? ['docker-entrypoint.sh'] : undefined,

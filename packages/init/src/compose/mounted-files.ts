@@ -1,7 +1,7 @@
 /** Lists the files that a container gets from bind mounts, `secrets` and `configs`. Pure. */
 import { posix } from 'node:path';
 import { valueAt } from '@holdfast/base';
-import type { ComposeFacts } from './inspect-compose.ts';
+import { isActive, type ComposeFacts } from './inspect-compose.ts';
 import type { ComposeMount, ComposeService } from './project/compose-schema.ts';
 
 export interface MountedFile {
@@ -12,6 +12,8 @@ export interface MountedFile {
   readonly file?: string | undefined;
   readonly text?: string | undefined;
   readonly isProgram?: boolean;
+  /** Whether the container could write to it, and is not known to only read it. */
+  readonly mayBeWritten?: boolean;
 }
 
 export function mountedFiles(service: ComposeService, facts: ComposeFacts): MountedFile[] {
@@ -46,9 +48,20 @@ export function boundFiles(mount: ComposeMount, facts: ComposeFacts): MountedFil
     key: 'volumes',
     path: posix.resolve('/', target, name),
     ...fileAt(file, facts),
+    // Redis Sentinel stores its state in its configuration.
+    mayBeWritten: !isOnlyRead(mount) || (mount.read_only !== 'true' && file.includes('sentinel')),
   });
   if (found.kind === 'file') return [at(source)];
-  return isOnlyRead(mount) ? (found.files ?? []).map((name) => at(posix.join(source, name), name)) : [];
+  const names = isOnlyRead(mount) && !isFilledByOther(mount, facts) ? (found.files ?? []) : [];
+  return names.map((name) => at(posix.join(source, name), name));
+}
+
+/** A copy of the files would miss what the other container writes later, such as renewed certificates. */
+function isFilledByOther({ source }: ComposeMount, facts: ComposeFacts): boolean {
+  return Object.values(facts.compose.services ?? {})
+    .filter((service) => isActive(service, facts))
+    .flatMap(({ volumes = [] }) => volumes)
+    .some((other) => other.source === source && !isOnlyRead(other));
 }
 
 function isOnlyRead({ read_only, target }: ComposeMount): boolean {

@@ -1,12 +1,15 @@
-/** Finds the containers that run once, and turns those that prepare the database into `migrations.run`. Pure. */
+/** Finds the containers that run once, and turns those that prepare the database into `migrations`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { valueAt } from '@holdfast/base';
-import { databasesOf, pointsAt } from './database-use.ts';
+import { pointsAt } from './database-use.ts';
+import { flywayOf } from './flyway-settings.ts';
 import { textsOf } from './kept-services.ts';
+import { isFlyway } from './known-images.ts';
 import { referencesIn } from './references.ts';
 import { hasPlaceholder } from './project/placeholder.ts';
 import { pointedValue } from './translate-addresses.ts';
 import { withoutSecrets } from './translate-environment.ts';
+import { translateFlyway } from './translate-flyway.ts';
 import { commandWords, shellLine } from './translate-process.ts';
 import type { Keys, KeptService, ServiceContext } from './translation.ts';
 
@@ -32,7 +35,7 @@ function isAwaited({ composeName }: KeptService, services: readonly KeptService[
 
 /** Unless another service awaits its end, only its name and its last command tell such a container from a worker. */
 export function runsOnce(service: KeptService, services: readonly KeptService[]): boolean {
-  if (isAwaited(service, services)) return true;
+  if (isAwaited(service, services) || isFlyway(service.image)) return true;
   const { restart = 'no', ports = [], expose = [] } = service.source;
   if (/always|unless/.test(restart) || ports.length + expose.length > 0 || service.isServer) return false;
   if (
@@ -48,15 +51,36 @@ export function runsOnce(service: KeptService, services: readonly KeptService[])
   return [MIGRATES, TASK, SQL_CLIENT].some((pattern) => pattern.test(text)) && !KEEPS_RUNNING.test(text);
 }
 
-/** Returns `migrations`. It runs in one service, which gets the secrets that the commands need. */
+/** Returns `migrations`. Files and a command exclude each other, and Flyway's files come first. */
 export function translateOneShots(
   tasks: readonly ServiceContext[],
   contexts: readonly ServiceContext[],
 ): Keys | undefined {
+  let files: Keys | undefined;
+  for (const task of inStartOrder(tasks)) {
+    const flyway = flywayOf(task.service, task.facts);
+    if (flyway === undefined) continue;
+    if (usesOtherDatabase(task)) task.note('', 'left out, because it runs once and uses another database');
+    else if (files === undefined) files = translateFlyway(flyway, task);
+    else
+      task.note(
+        '',
+        'left out, because a database has one folder of migrations; move its files into `migrations.path`',
+      );
+  }
+  return translateCommands(tasks, contexts, files !== undefined) ?? files;
+}
+
+/** The commands run in one service, which gets the secrets that they need. */
+function translateCommands(
+  tasks: readonly ServiceContext[],
+  contexts: readonly ServiceContext[],
+  isTaken: boolean,
+): Keys | undefined {
   const lines: string[] = [];
   let chosen: ServiceContext | undefined;
   const all = [...tasks, ...contexts].map(({ service }) => service);
-  for (const task of inStartOrder(tasks)) {
+  for (const task of inStartOrder(tasks).filter(({ service }) => !isFlyway(service.image))) {
     const host = [chosen ?? [], contexts].flat().find(({ service }) => canRun(service, task.service));
     const reason = whyNoMigration(task, isAwaited(task.service, all));
     // In a service, the same command would reach the live database, so `holdfast run` is no advice for it.
@@ -66,10 +90,10 @@ export function translateOneShots(
         '',
         'left out, because it runs once and exits, and no service has its image, user and mounts; run it yourself, or see `migrations`',
       );
-    else if (reason !== undefined || (chosen ?? host) !== host)
+    else if (reason !== undefined || isTaken || (chosen ?? host) !== host)
       task.note(
         '',
-        `left out, because it runs once and ${reason ?? '`migrations.run` is taken'}; to run it: holdfast run ${host.service.name} --context . -- COMMAND`,
+        `left out, because it runs once and ${reason ?? '`migrations` is taken'}; to run it: holdfast run ${host.service.name} --context . -- COMMAND`,
       );
     else {
       chosen = host;
@@ -112,13 +136,13 @@ function whyNoMigration({ service, database }: ServiceContext, awaited: boolean)
   return ownCommand(service) === '' ? 'has no command of its own' : undefined;
 }
 
-function usesOtherDatabase({ service, database, databaseName, services }: ServiceContext): boolean {
+function usesOtherDatabase({ service, database, databases, services }: ServiceContext): boolean {
   if (database === undefined) return false;
   const others = services.filter(({ isServer, isDatabase }) => isServer && !isDatabase);
   const usesOtherServer = others.some((server) =>
     Object.values(service.variables).some((value) => pointsAt(value, server)),
   );
-  return usesOtherServer || databasesOf(service, database).some((name) => name !== databaseName);
+  return usesOtherServer || (databases.usedBy.get(service) ?? []).some((name) => name !== databases.main);
 }
 
 function lineOf(task: ServiceContext, host: ServiceContext): string {

@@ -14,7 +14,7 @@ export function sharedSessionKeys(
   const words = [source.entrypoint, source.command ?? image.Cmd].flat().join(' ');
   // In development mode each instance has a cache of its own.
   const isAlone = /start-dev|--cache[= ]local/.test(words) || variables['KC_CACHE'] === 'local';
-  if (!isKeycloak(image) || !isHttp || isAlone) return {};
+  if (!isKeycloak(image) || ports.length === 0 || isAlone) return {};
   const missing = Object.entries(KEYCLOAK_PORTS).filter(([, port]) =>
     ports.every((own) => own.port !== port),
   );
@@ -23,6 +23,9 @@ export function sharedSessionKeys(
       ...entriesOf(valueAt(portKeys, 'ports')),
       ...missing.map(([name, port]) => [name, { port }] as const),
     ]),
-    stateful: { key: { cookie: 'route', assign: true }, affinity: 'preferred' },
+    ...(isHttp &&
+      portKeys['protocol'] === undefined && {
+        stateful: { key: { cookie: 'route', assign: true }, affinity: 'preferred' },
+      }),
   };
 }

@@ -91,8 +91,8 @@ function credential(name: string, value: string, context: ServiceContext): strin
 }
 
 /** A connection to another database of the server is not rewritten, so that it never reaches the live one. */
-function isLive(names: readonly string[], { databaseName }: ServiceContext): boolean {
-  return names.every((name) => name === databaseName);
+function isLive(names: readonly string[], { databases }: ServiceContext): boolean {
+  return names.every((name) => name === databases.main);
 }
 
 function isPublished(port: number, { services }: ServiceContext): boolean {

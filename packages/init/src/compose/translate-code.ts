@@ -103,7 +103,7 @@ export function secretFiles(context: ServiceContext): Keys {
       const path = posix.resolve('/', target, name);
       if (facts.paths.get(file)?.kind !== 'file' || copied.some((copy) => copy.source === file)) return [];
       if (name === '.env' && !readsDotenv(sourcesIn(facts.sources, source))) return [];
-      note('', `gets ${file} as the file ${path}, because secrets stay out of the image`);
+      note('', `gets ${file} as the read-only file ${path}, because secrets stay out of the image`);
       return [[path, { file }]];
     });
   });

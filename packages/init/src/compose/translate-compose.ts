@@ -5,23 +5,30 @@ import { unlessEmpty } from '@holdfast/spec/parse';
 import { databaseUrlFor } from '../database-url.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';
-import { freeName, FRONT_NAMES, recognise, toLabel, type AppGuess } from '../recognise.ts';
+import { freeName, recognise, toLabel, type AppGuess } from '../recognise.ts';
 import { RUNS_ONCE } from '../schedulers.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import { hasPlaceholder } from './project/placeholder.ts';
 import { ComposeSecrets } from './compose-secrets.ts';
-import { liveDatabase } from './database-use.ts';
-import { isTool } from './known-images.ts';
+import { isFlyway, isTool } from './known-images.ts';
 import { runsOnce, translateOneShots } from './one-shots.ts';
 import { keptServices, hostsOf } from './kept-services.ts';
+import { databasesOn } from './project-databases.ts';
 import { rewrittenServices } from './translate-addresses.ts';
 import { buildCommand, buildOf, imageOf, runOf } from './translate-build.ts';
 import { translateDatabase } from './translate-database.ts';
+import { entryOf } from './translate-entry.ts';
 import { translateService } from './translate-service.ts';
-import { noteOtherKeys, type Keys, type Note, type KeptService, type ServiceContext } from './translation.ts';
+import {
+  noteOtherKeys,
+  type Databases,
+  type Keys,
+  type Note,
+  type KeptService,
+  type ServiceContext,
+} from './translation.ts';
 
-const FIRST_UNPRIVILEGED_PORT = 1024;
-const DEFAULT_ROUTER_PORT = 8080;
+const NO_DATABASES: Databases = { main: undefined, others: [], usedBy: new Map() };
 
 export interface Translated {
   readonly file: Keys;
@@ -35,10 +42,11 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const guess = recognise({ ...folder, ...nameFacts(facts) });
   const found = keptServices(facts, note);
   const database = found.find(({ isDatabase }) => isDatabase);
-  const databaseName = database && liveDatabase(found, database, facts.sources);
+  const databases = database ? databasesOn(database, found, facts) : NO_DATABASES;
   const tasks = found.filter((service) => runsOnce(service, found));
   const services = found.filter((service) => !tasks.includes(service));
-  const front = frontOf(services);
+  const entry = entryOf(services, note);
+  const { front } = entry;
   const fitsMachine = services.every(
     (service) => service.isDatabase || runOf(service, service === front, folder) !== undefined,
   );
@@ -49,8 +57,9 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
     app: guess.name,
     services,
     facts,
+    entry,
     database,
-    databaseName,
+    databases,
     allHosts,
     secrets,
     volumeName: volumeNamer(),
@@ -74,11 +83,14 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const file = {
     name: guess.name,
     services: translated,
-    ...entryPoint(front ?? services.find(({ isHttp }) => isHttp), services),
+    ...entry.keys,
     ...defined({ database: database && translateDatabase(contextOf(database)), migrations }),
   };
   return {
-    file: needsFolderServices(found, guess)
+    file: needsFolderServices(
+      found.filter(({ image }) => !isFlyway(image)),
+      guess,
+    )
       ? withFolderServices(file, guess, database && databaseUrlFor(folder))
       : file,
     builds,
@@ -107,7 +119,6 @@ function translateServices(
       ...imageKeys(image, build, service),
       ...defined({ run }),
       ...keys,
-      ...defined({ publish: publishedPort(context, service === front) }),
     };
   }
   return { translated, builds: [...builds] };
@@ -119,21 +130,11 @@ function imageKeys(image: string, build: Keys | undefined, { source }: KeptServi
   return defined({ image: isKept ? image : undefined, build });
 }
 
-/** The router takes the front's port. Other HTTP ports stay open, but a cache or a queue is usually published only for developers. */
-function publishedPort({ service, note }: ServiceContext, isFront: boolean): number | undefined {
-  const { port, published, isLocal } = service.ports[0] ?? {};
-  if (published === undefined) return undefined;
-  if (!isFront && service.isHttp && isLocal !== true) return published;
-  if (!isFront) note('ports', `${port} is open only to other services; \`publish\` opens it to users`);
-  else if (published < FIRST_UNPRIVILEGED_PORT)
-    note('ports', `users connect to the router, and not to port ${published}; see \`router\``);
-  return undefined;
-}
-
 /** Many projects use Compose only for the database and a cache, and run their own code from the folder. */
 function needsFolderServices(services: readonly KeptService[], guess: AppGuess): boolean {
-  if (services.some(({ source }) => source.build !== undefined) || frontOf(services) !== undefined)
-    return false;
+  const isApplication = ({ source, image, isHttp, ports }: KeptService): boolean =>
+    source.build !== undefined || (!isTool(image) && (isHttp || ports.some(({ isTls }) => isTls)));
+  if (services.some(isApplication)) return false;
   return guess.services[0].run !== undefined || services.every(({ isDatabase }) => isDatabase);
 }
 
@@ -153,27 +154,6 @@ function noteProject({ compose, unread, fromShell }: ComposeFacts, note: Note): 
   noteOtherKeys(compose, ['version', 'name', 'services', 'volumes', 'secrets', 'configs'], '', note);
   for (const [name, volume] of Object.entries(compose.volumes ?? {}))
     noteOtherKeys(volume ?? {}, [], `volumes.${name}`, note);
-}
-
-function frontOf(services: readonly KeptService[]): KeptService | undefined {
-  const rank = ({ ports, name }: KeptService): number =>
-    (ports[0]?.published === undefined ? 2 : 0) +
-    (FRONT_NAMES.includes(name) || ports[0]?.port === 80 ? 0 : 1);
-  return services
-    .filter((service) => service.isHttp && !isTool(service.image))
-    .toSorted((a, b) => rank(a) - rank(b))[0];
-}
-
-/** A machine's router keeps its default port if the published one would need root, unless another service has that. */
-function entryPoint(front: KeptService | undefined, services: readonly KeptService[]): Keys {
-  if (front === undefined) return {};
-  const routes = { '/': front.name };
-  const own = front.ports[0]?.published ?? 0;
-  if (own >= FIRST_UNPRIVILEGED_PORT) return { routes, router: { port: own } };
-  const taken = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)));
-  let port = DEFAULT_ROUTER_PORT;
-  while (taken.has(port)) port += 1;
-  return port === DEFAULT_ROUTER_PORT ? { routes } : { routes, router: { port } };
 }
 
 /** Mounts with the same source share a volume. */
@@ -204,7 +184,8 @@ function withFolderServices(file: Keys, guess: AppGuess, template: string | unde
     };
     if (isWorker !== true) routes[index === 0 ? '/' : `/${free}`] = free;
   }
-  const migrations = unlessEmpty(defined({ path: guess.migrations, run: guess.migrate }));
+  const migrations =
+    file['migrations'] ?? unlessEmpty(defined({ path: guess.migrations, run: guess.migrate }));
   // Code that ran on the host, outside Compose, never used the containers' host names.
   const kept = entriesOf(file['database']).filter(
     ([key]) => !['hostNames', 'hostPort', 'logins'].includes(key),

@@ -2,9 +2,10 @@
 import { defined } from '@holdfast/base';
 import { namesLike, settingNumber } from '@holdfast/mariadb/options';
 import { unlessEmpty } from '@holdfast/spec/parse';
-import type { MountedFile } from './mounted-files.ts';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
+import { databasesFilledBy, sqlScriptsOf } from './start-up-scripts.ts';
 import { translateLogins } from './translate-logins.ts';
+import { translateTimeZone, ZONE_FILE } from './translate-time-zone.ts';
 import { noteOtherKeys, type Keys, type Note, type KeptService, type ServiceContext } from './translation.ts';
 
 /** Holdfast has its own accounts, health checks and process for the server. */
@@ -42,38 +43,54 @@ export function translateDatabase(context: ServiceContext): Keys {
   const { service, note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(service, note);
-  if (context.databaseName === undefined && context.services.length > 1)
+  if (context.databases.main === undefined && context.services.length > 1)
     note(
       '',
       'has no name that the project shows; if the code names its database, set `database.name` to that',
     );
-  const { innodb_buffer_pool_size: pool, port, ...settings } = settingsOf(context);
+  noteOtherDatabases(context);
+  const { innodb_buffer_pool_size: pool, port, time_zone: zone, ...settings } = settingsOf(context);
   const bytes = Number(settingNumber(pool ?? ''));
   return {
     topology: 'single',
     ...defined({
       name: nameOf(context),
       memory: pool && `${Math.ceil(bytes / 1024 ** 2)}Mi`,
-      settings: unlessEmpty(settings),
+      settings: unlessEmpty({ ...defined({ time_zone: translateTimeZone(context, zone) }), ...settings }),
       hostNames: [...new Set(service.hosts)],
       hostPort: port === undefined || port === '3306' ? undefined : Number(port),
       logins: unlessEmpty(translateLogins(context)),
-      initialData: unlessEmpty(scriptsOf(service).map(({ file }) => file)),
+      initialData: unlessEmpty(initialDataOf(context)),
     }),
   };
 }
 
-/** With MARIADB_DATABASE_FILE, the name is the content of a mounted file. */
-function nameOf({ service, databaseName: name = '' }: ServiceContext): string | undefined {
-  const written = service.files.find(({ path }) => path === name)?.text?.trim() ?? name;
-  return /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written;
+function nameOf({ databases: { main = '' } }: ServiceContext): string | undefined {
+  return /^$|^\//.test(main) || hasPlaceholder(main) ? undefined : main;
+}
+
+function noteOtherDatabases({ databases: { main, others }, note }: ServiceContext): void {
+  for (const name of others)
+    note(
+      '',
+      `also has the database ${name}, but Holdfast manages only ${main}; a service that uses it will not find it`,
+    );
+}
+
+/** An import takes the only database that a script fills for the application's, whatever its name. */
+function initialDataOf({ service, databases: { main = '' }, note }: ServiceContext): string[] {
+  return sqlScriptsOf(service).flatMap((script) => {
+    const filled = databasesFilledBy(script, main);
+    if (filled.length === 0 || filled.includes(main)) return script.file ?? [];
+    note(script.key, `${script.path} is left out, because it fills only ${filled.join(', ')}`);
+    return [];
+  });
 }
 
 /** The command line overrides the option files, which override the variables. */
 function settingsOf({ service, note }: ServiceContext): Record<string, string> {
-  const { TZ: zone, MYSQL_TCP_PORT: port } = service.variables;
+  const { MYSQL_TCP_PORT: port } = service.variables;
   return Object.fromEntries([
-    ...(zone === undefined || hasPlaceholder(zone) ? [] : [['time_zone', zone] as const]),
     ...(port === undefined ? [] : [['port', port] as const]),
     ...service.files
       .filter(isOptionFile)
@@ -86,12 +103,22 @@ function isOptionFile({ path }: { readonly path: string }): boolean {
   return path.endsWith('.cnf');
 }
 
-function noteLeftOut({ source, files }: KeptService, note: Note): void {
-  noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
+function noteLeftOut(service: KeptService, note: Note): void {
+  const { source, files } = service;
+  const scripts = sqlScriptsOf(service);
+  if (source.ports !== undefined)
+    note('ports', 'left out; reach the database with `holdfast database url` or `holdfast database tunnel`');
+  noteOtherKeys(
+    source,
+    [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes', 'ports'],
+    '',
+    note,
+  );
   for (const name of Object.keys(source.environment ?? {}).filter((key) => !ACCOUNT_VARIABLE.test(key)))
     note(`environment.${name}`, 'left out');
   for (const { key, path } of files.filter(
-    (one) => one.key !== 'secrets' && !isOptionFile(one) && !isScript(one),
+    (one) =>
+      one.key !== 'secrets' && !isOptionFile(one) && !scripts.includes(one) && !ZONE_FILE.test(one.path),
   ))
     note(
       key,
@@ -100,6 +127,7 @@ function noteLeftOut({ source, files }: KeptService, note: Note): void {
   const others = (source.volumes ?? []).filter(
     ({ target }) =>
       !/^\/(var\/lib\/mysql|bitnami(\/\w+)*)\/?$/.test(target) &&
+      !ZONE_FILE.test(target) &&
       !files.some(({ path }) => path.startsWith(target)),
   );
   for (const { target } of others)
@@ -109,21 +137,12 @@ function noteLeftOut({ source, files }: KeptService, note: Note): void {
     );
 }
 
-function isScript({ path, file }: MountedFile): boolean {
-  return file !== undefined && /\.sql(\.(gz|zst|xz|bz2))?$/.test(path);
-}
-
-/** Returns the start-up SQL, in the order in which the image runs it. */
-export function scriptsOf({ files }: Pick<KeptService, 'files'>): MountedFile[] {
-  return files.filter(isScript).toSorted((a, b) => (a.path < b.path ? -1 : 1));
-}
-
 function commandOptions(command: readonly string[], note: Note): Option[] {
   return command.flatMap((word, index): Option[] => {
     const [, name, value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const next = command[index + 1] ?? '-';
-    if (name !== undefined) return [[name, value ?? (next.startsWith('-') ? undefined : next)]];
-    const isValue = /^--[\w-]+$/.test(String(command[index - 1])) && !word.startsWith('-');
+    const next = command[index + 1] ?? '--';
+    if (name !== undefined) return [[name, value ?? (/^-(?!\d)/.test(next) ? undefined : next)]];
+    const isValue = /^--[\w-]+$/.test(String(command[index - 1])) && !/^-(?!\d)/.test(word);
     if (!isValue && !/^(mysqld|mariadbd)$/.test(word))
       note('command', 'an argument is left out; see `database.settings`');
     return [];

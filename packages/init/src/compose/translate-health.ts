@@ -1,4 +1,6 @@
 /** Translates the health check of a service, or else of its image. Pure. */
+import { valueAt } from '@holdfast/base';
+import { isActive } from './inspect-compose.ts';
 import { seconds } from './image-config.ts';
 import type { ImageFacts } from './known-images.ts';
 import { placeholder, rewrite } from './project/placeholder.ts';
@@ -16,8 +18,16 @@ export function translateHealth(context: ServiceContext): Keys | undefined {
     ports,
   } = context.service;
   const [kind, ...written] = healthcheck.test ?? imageTest(context);
-  if (written.length === 0 || healthcheck.disable === 'true')
-    return ports.length > 0 ? { tcp: true, start: `${LEAST_START_SECONDS}s` } : undefined;
+  const byPort = ports.length > 0 ? { tcp: true, start: `${LEAST_START_SECONDS}s` } : undefined;
+  if (written.length === 0 || healthcheck.disable === 'true') return byPort;
+  if (!isAwaited(context)) {
+    context.note(
+      'healthcheck',
+      'left out, because nothing waits for it, so it may never have passed; as `health.command` it would decide whether an instance is ready',
+    );
+    return byPort;
+  }
+  context.note('healthcheck', 'now also keeps requests away from an instance whenever it fails');
   const translated = ['test', 'interval', 'timeout', 'retries', 'start_period', 'start_interval', 'disable'];
   noteOtherKeys(healthcheck, translated, 'healthcheck', context.note);
   const words = translatedWords(
@@ -29,6 +39,15 @@ export function translateHealth(context: ServiceContext): Keys | undefined {
     command: kind === 'CMD-SHELL' ? script(words.join(' '), context) : shellLine(words, context),
     ...translateTimes(context.service),
   };
+}
+
+/** Compose sends requests to an unhealthy container as to any other. A check matters only to those that wait for it. */
+function isAwaited({ service, facts }: ServiceContext): boolean {
+  return Object.values(facts.compose.services ?? {}).some(
+    (other) =>
+      isActive(other, facts) &&
+      valueAt(other.depends_on, service.composeName, 'condition') === 'service_healthy',
+  );
 }
 
 /** An image that checks itself with a program of its own often has no shell. */

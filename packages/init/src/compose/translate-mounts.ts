@@ -130,6 +130,8 @@ function whyBindIsLeftOut(
   { facts, services }: ServiceContext,
 ): string | undefined {
   const kind = facts.paths.get(source)?.kind;
+  if (/^\/etc\/(localtime|timezone)$|\/zoneinfo\//.test(source))
+    return `${source} belongs to the host; set TZ in \`env\`, or the service runs in its image's time zone`;
   if (belongsToHost(source)) return `${source} belongs to the host`;
   if (kind === 'file') return `${source} is outside the project`;
   if (kind === undefined && /[^/.]\.\w+$/.test(source)) return `${source} does not exist`;
@@ -156,6 +158,18 @@ export function translateFiles(context: ServiceContext): Keys {
       note(key, `${path} is left out, because it is not an existing file; add it to \`files\``);
       return [];
     }
+    if (path === '/etc/hosts' || path === '/etc/resolv.conf') {
+      note(
+        key,
+        `${path} is left out, because the names of the services and the database resolve through the pod's own`,
+      );
+      return [];
+    }
+    if (mounted.mayBeWritten === true)
+      note(
+        key,
+        `${path} is now read-only; if the service writes to it, put its folder into \`volumes\` instead`,
+      );
     if (mounted.isProgram === true && text?.startsWith('#!') !== false)
       note(key, `${path} is no longer executable; start it through its interpreter`);
     if (text?.includes('127.0.0.11') === true)

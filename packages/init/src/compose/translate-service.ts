@@ -6,14 +6,16 @@ import { databaseUrlFor } from '../database-url.ts';
 import type { FolderFacts, ProgramFacts } from '../folder-facts.ts';
 import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
-import { databasesOf, pointsAt } from './database-use.ts';
+import { pointsAt } from './database-use.ts';
 import { hasNoDatabaseClient, isTool } from './known-images.ts';
-import { isPlainTcp, textsOf } from './kept-services.ts';
+import { textsOf } from './kept-services.ts';
 import { sharedSessionKeys } from './shared-sessions.ts';
 import { noteCode } from './translate-code.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { translateHealth } from './translate-health.ts';
+import { noteUnknownLogin } from './translate-logins.ts';
 import { translateFiles, translateVolumes } from './translate-mounts.ts';
+import { translatePorts } from './translate-ports.ts';
 import { translateProcess } from './translate-process.ts';
 import { noteOtherKeys, type Keys, type KeptService, type ServiceContext } from './translation.ts';
 
@@ -68,12 +70,14 @@ function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
   const { database, provided, env } = context;
   if (database === undefined) return {};
   if (!mayUseDatabase(context, database)) return { databaseAccount: false };
-  for (const name of new Set(databasesOf(context.service, database)))
-    if (name !== context.databaseName)
+  const { usedBy, main } = context.databases;
+  for (const name of usedBy.get(context.service) ?? [])
+    if (name !== main)
       context.note(
         '',
-        `names the database ${name}, which Holdfast does not create; it needs a server or an application of its own`,
+        `names the database ${name}, but Holdfast manages only ${main}; it needs a server or an application of its own`,
       );
+  noteUnknownLogin(context, database);
   if (![...provided].some((name) => name.startsWith('DATABASE_')))
     return { changesSchema: true, databaseVariables: 'none' };
   // The rewritten variables come with Holdfast's DATABASE_URL, which a framework may prefer to them.
@@ -83,9 +87,13 @@ function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
 }
 
 /** The project's own code may have the address anywhere. It gets in only with the password, as before. */
-function mayUseDatabase({ service, services, note }: ServiceContext, database: KeptService): boolean {
+function mayUseDatabase(
+  { service, services, databases, note }: ServiceContext,
+  database: KeptService,
+): boolean {
   const isClient = (one: KeptService): boolean =>
     textsOf(one).some((text) => pointsAt(text, database)) ||
+    (!hasNoDatabaseClient(one.image) && (databases.usedBy.get(one) ?? []).length > 0) ||
     (!hasNoDatabaseClient(one.image) && neededServices({ service: one, services }).includes(database));
   if (service.isServer) return false;
   if (
@@ -133,37 +141,6 @@ function neededServices({
     ...(source.links ?? []).map((link) => link.split(':')[0]),
   ];
   return services.filter(({ composeName }) => names.includes(composeName));
-}
-
-function translatePorts({ service, note }: ServiceContext): Keys {
-  const { ports = [], expose = [] } = service.source;
-  for (const { target } of [...ports, ...expose].filter((port) => !isPlainTcp(port)))
-    note('ports', `${target} is left out, because it is not a single TCP port`);
-  for (const { target, published = '' } of ports)
-    if (/^\d+-\d+$/.test(published))
-      note(
-        'ports',
-        `of ${published} only the first is published, because one address leads to all instances`,
-      );
-    else if (!/^\d*$/.test(published))
-      note(
-        'ports',
-        `nobody outside can reach ${target}, because "${published}" is no port; add a route or \`publish\``,
-      );
-  const [main, ...others] = service.ports;
-  if (main === undefined) {
-    note('', 'became a worker, because no port is known; if it listens, set `port`');
-    return { port: 'none' };
-  }
-  const named = others.map(({ name = '', port, published, isLocal }): [string, Keys] => {
-    if (isLocal === true) note('ports', `${port} is not published, because only the host could reach it`);
-    return [name, { port, ...defined({ publish: isLocal === true ? undefined : published }) }];
-  });
-  return {
-    port: main.port,
-    ...(service.isHttp ? {} : { protocol: 'tcp' }),
-    ...defined({ ports: unlessEmpty(Object.fromEntries(named)) }),
-  };
 }
 
 /** Compose runs one container, and stops it before it starts the next. A program with data may depend on both. */

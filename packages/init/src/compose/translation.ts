@@ -1,5 +1,6 @@
 /** What the parts of the translation share. */
 import type { ComposeSecrets } from './compose-secrets.ts';
+import type { Proxied } from './docker-proxies.ts';
 import type { MountedFile } from './mounted-files.ts';
 import type { ComposeService } from './project/compose-schema.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
@@ -26,6 +27,9 @@ export interface KeptService {
   readonly ports: readonly KeptPort[];
   readonly isHttp: boolean;
   readonly files: readonly MountedFile[];
+  /** The texts of the servers' configuration files that its Dockerfile copies. */
+  readonly configs: readonly string[];
+  readonly proxied: Proxied | undefined;
   /** Whether it is a MariaDB or MySQL server. One of them becomes the database. */
   readonly isServer: boolean;
   readonly isDatabase: boolean;
@@ -34,21 +38,42 @@ export interface KeptService {
 export interface KeptPort {
   readonly port: number;
   readonly name?: string;
-  /** The port on the host. */
+  /** Whether Compose published it. */
+  readonly isOpen: boolean;
+  /** The port on the host, unless that was a random one. */
   readonly published?: number | undefined;
   /** Whether the host publishes it only to itself. */
   readonly isLocal?: boolean;
+  readonly isTls?: boolean;
+}
+
+/** How users reach the services. */
+export interface Entry {
+  /** The service behind the route `/`. */
+  readonly front: KeptService | undefined;
+  /** The value of `publish` for each port that has one. */
+  readonly published: ReadonlyMap<KeptPort, number>;
+  /** `routes` and `router`. */
+  readonly keys: Keys;
+}
+
+/** The databases on the server that became `database`, as the project names them. */
+export interface Databases {
+  readonly main: string | undefined;
+  readonly others: readonly string[];
+  /** Those that each service is seen to use. */
+  readonly usedBy: ReadonlyMap<KeptService, readonly string[]>;
 }
 
 export interface ServiceContext {
   readonly service: KeptService;
   readonly services: readonly KeptService[];
   readonly facts: ComposeFacts;
+  readonly entry: Entry;
   /** The application's name. */
   readonly app: string;
   readonly database: KeptService | undefined;
-  /** The database of that server which Holdfast takes over, as the project names it. */
-  readonly databaseName: string | undefined;
+  readonly databases: Databases;
   /** The host names of all containers, including those that are left out. */
   readonly allHosts: readonly string[];
   /** The containers whose addresses are rewritten in the service's variables. */
@@ -73,5 +98,6 @@ export function noteOtherKeys(map: object, translated: readonly string[], path: 
 
 const HINTS: ReadonlyMap<string, string> = new Map([
   ['networks', 'left out; all services share one network'],
+  ['network_mode', 'left out; each service has an address of its own, and reaches the others by their names'],
   ['labels', 'left out; see `routes` for the labels of a proxy, and `podLabels` for others'],
 ]);

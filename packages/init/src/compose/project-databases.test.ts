@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DB, project, translate, WEB, type Outcome } from '../../test/compose-projects.ts';
+
+function withScripts(
+  scripts: Record<string, string>,
+  environment: object = {},
+  web: object = {},
+): Promise<Outcome> {
+  const db = {
+    ...DB,
+    environment: { ...DB.environment, ...environment },
+    volumes: ['./init:/docker-entrypoint-initdb.d'],
+  };
+  return translate({
+    ...project({ web: { ...WEB, ...web }, db }),
+    ...Object.fromEntries(Object.entries(scripts).map(([name, text]) => [`init/${name}`, text])),
+  });
+}
+
+function othersIn({ said }: Outcome): string[] {
+  return said.match(/(?<=also has the database )[\w-]+/g) ?? [];
+}
+
+test('the databases that start-up scripts create are found', async () => {
+  const cases: [script: Record<string, string>, environment?: object][] = [
+    [
+      {
+        'a.sql':
+          '-- CREATE DATABASE old;\nCREATE DATABASE IF NOT EXISTS `one`; create schema two;\nUSE mysql;',
+      },
+    ],
+    [
+      { 'a.sh': 'mysql -e "CREATE DATABASE \\`${FIRST}\\`; CREATE DATABASE ${SECOND:-two}"' },
+      { FIRST: 'one' },
+    ],
+    [{ 'a.sh': 'for db in one two; do\n mysql -e "CREATE DATABASE $db"\ndone' }],
+    [{ 'a.sh': 'create() { mysql -e "CREATE DATABASE $1"; }' }, { MYSQL_MULTIPLE_DATABASES: 'one,two' }],
+  ];
+  for (const [scripts, environment] of cases)
+    assert.deepEqual(othersIn(await withScripts(scripts, environment)), ['one', 'two']);
+});
+
+test('the database of a service is found in its variables, its command, its files and its code', async () => {
+  const url = 'jdbc:mysql://db:3306/keycloak';
+  const cases: [service: object, files?: Record<string, string>][] = [
+    [{ environment: { KC_DB: 'mariadb', KC_DB_URL: url } }],
+    [{ image: 'quay.io/keycloak/keycloak', environment: { KC_DB: 'mysql', KC_DB_URL_HOST: 'db' } }],
+    [{ command: `start --db-url=${url}` }],
+    [{ volumes: ['./a.conf:/a.conf:ro'] }, { 'a.conf': `db-url=${url}` }],
+    [
+      { build: './login' },
+      { 'login/Dockerfile': 'FROM a/java', 'login/application.properties': `url=${url}` },
+    ],
+  ];
+  for (const [service, files] of cases) {
+    const outcome = await translate({
+      ...project({ web: WEB, login: { ...WEB, ...service }, db: DB }),
+      ...files,
+    });
+    assert.deepEqual(othersIn(outcome), ['keycloak']);
+    assert.deepEqual(outcome.said.match(/\w+: names the database \w+/g), [
+      'login: names the database keycloak',
+    ]);
+  }
+});
+
+test('a script that fills only another database, or that the image does not run, stays out of the main one', async () => {
+  const { at } = await withScripts({
+    '1.sql': 'CREATE DATABASE other;\nCREATE TABLE a (id INT);',
+    '2.sql': 'USE other;\nCREATE TABLE b (id INT);',
+    '3.sql': 'CREATE TABLE other.c (id INT);',
+    'old/4.sql': 'CREATE TABLE d (id INT);',
+  });
+  assert.deepEqual(at('database.initialData'), ['init/1.sql']);
+});
+
+test("a shell script's logins get the values of its variables, and one that nothing creates is named", async () => {
+  const { secrets, said } = await withScripts(
+    {
+      'a.sh':
+        "mysql <<END\nCREATE USER '$NAME'@'%' IDENTIFIED BY '${BOB_PASSWORD}';\nCREATE USER eve IDENTIFIED BY '$OTHER';\nEND",
+    },
+    { NAME: 'bob', BOB_PASSWORD: 'hunter2' },
+    { environment: { MYSQL_HOST: 'db', MYSQL_USER: 'installer' } },
+  );
+  assert.deepEqual(
+    [secrets.get('DATABASE_BOB_PASSWORD'), secrets.get('DATABASE_EVE_PASSWORD')],
+    ['hunter2', undefined],
+  );
+  assert.match(said, /web.environment.MYSQL_USER: is a login that the server is not seen to create/);
+});
