@@ -10,6 +10,7 @@ import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './imag
 import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';
 import { hasPlaceholder, withoutMarks } from './project/placeholder.ts';
+import { readOutline } from './script-outline.ts';
 import {
   below,
   readFolders,
@@ -20,7 +21,7 @@ import {
 } from './source-files.ts';
 
 export type PathFacts =
-  /** A large or binary file has no text. */
+  /** A large or binary file has no text, except that start-up SQL has its outline. */
   | { readonly kind: 'file'; readonly text: string | undefined; readonly isProgram: boolean }
   /** `files` are relative to the folder, and missing if it has too many to mount them one by one. */
   | { readonly kind: 'folder'; readonly files: readonly string[] | undefined };
@@ -82,8 +83,11 @@ export async function inspectCompose(
   const compose = await withServerFiles(project.compose, folder, dockerfiles);
   const mounts = Object.values(compose.services ?? {}).flatMap(({ volumes = [] }) => volumes);
   const inspect = (path: string): Promise<PathFacts | undefined> => {
-    const isScripts = mounts.some(({ source, target }) => source === path && target.includes('initdb.d'));
-    return inspectPath(resolve(folder, path), isScripts ? MOST_SCRIPTS : MOST_FOLDER_ENTRIES);
+    const isScripts = mounts.some(
+      ({ source, target }) =>
+        source !== undefined && target.includes('initdb.d') && below(source, path) !== undefined,
+    );
+    return inspectPath(resolve(folder, path), isScripts);
   };
   const codeFolders = services.flatMap((service) => codeFoldersOf(service, dockerfiles));
   const dotenvs = codeFolders.map((path) => join(path, '.env'));
@@ -226,13 +230,15 @@ function referredPaths({ services = {}, secrets, configs }: Compose): string[] {
 }
 
 /** A path that cannot be inspected counts as missing, which the translation reports. */
-async function inspectPath(path: string, mostEntries: number): Promise<PathFacts | undefined> {
+async function inspectPath(path: string, isScripts: boolean): Promise<PathFacts | undefined> {
+  const mostEntries = isScripts ? MOST_SCRIPTS : MOST_FOLDER_ENTRIES;
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isDirectory() === true)
     return { kind: 'folder', files: await fewFiles(path, mostEntries).catch(() => undefined) };
   if (stats?.isFile() !== true) return undefined;
-  const text =
+  const whole =
     stats.size > MOST_TEXT_BYTES ? undefined : await readFile(path).then(fileText, () => undefined);
+  const text = whole ?? (isScripts ? await readOutline(path) : undefined);
   return { kind: 'file', text: text && withoutMarks(text), isProgram: (stats.mode & 0o100) !== 0 };
 }
 

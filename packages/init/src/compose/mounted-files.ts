@@ -48,12 +48,19 @@ export function boundFiles(mount: ComposeMount, facts: ComposeFacts): MountedFil
     key: 'volumes',
     path: posix.resolve('/', target, name),
     ...fileAt(file, facts),
-    // Redis Sentinel stores its state in its configuration.
-    mayBeWritten: !isOnlyRead(mount) || (mount.read_only !== 'true' && file.includes('sentinel')),
+    mayBeWritten: mayBeWritten(mount, file, facts),
   });
   if (found.kind === 'file') return [at(source)];
   const names = isOnlyRead(mount) && !isFilledByOther(mount, facts) ? (found.files ?? []) : [];
   return names.map((name) => at(posix.join(source, name), name));
+}
+
+/** Servers only read their configuration, except Redis Sentinel. An empty file is there to be filled. */
+function mayBeWritten(mount: ComposeMount, file: string, facts: ComposeFacts): boolean {
+  if (mount.read_only === 'true') return false;
+  const isConfiguration =
+    isOnlyRead(mount) && /^\/(etc|usr\/local\/etc|docker-entrypoint)/.test(mount.target);
+  return !isConfiguration || file.includes('sentinel') || fileAt(file, facts).text === '';
 }
 
 /** A copy of the files would miss what the other container writes later, such as renewed certificates. */

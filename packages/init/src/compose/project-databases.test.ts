@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { DB, project, translate, WEB, type Outcome } from '../../test/compose-projects.ts';
 
 function withScripts(
-  scripts: Record<string, string>,
+  scripts: Record<string, string | Buffer>,
   environment: object = {},
   web: object = {},
 ): Promise<Outcome> {
@@ -89,4 +90,15 @@ test("a shell script's logins get the values of its variables, and one that noth
     ['hunter2', undefined],
   );
   assert.match(said, /web.environment.MYSQL_USER: is a login that the server is not seen to create/);
+});
+
+test('the databases of large and compressed scripts are found too', async () => {
+  const outcome = await withScripts({
+    '1.sql': `INSERT INTO a VALUES ('${'x'.repeat(300_000)}');\nUSE one;\nCREATE TABLE b (id INT);`,
+    '2.sql.gz': gzipSync('USE two;\nCREATE TABLE c (id INT);'),
+    '3.sql.xz': Buffer.from([0xfd, 0x37, 0]),
+  });
+  assert.deepEqual(othersIn(outcome), ['one', 'two']);
+  assert.deepEqual(outcome.at('database.initialData'), ['init/1.sql', 'init/3.sql.xz']);
+  assert.match(outcome.said, /3.sql.xz could not be read/);
 });

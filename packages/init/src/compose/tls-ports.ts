@@ -30,7 +30,7 @@ export function speaksTls(port: KeptPort, evidence: Evidence): boolean {
   );
 }
 
-/** Reads the configuration of nginx, HAProxy and Apache, and variables such as `HTTPS_PORT`. */
+/** Reads the configuration of nginx, HAProxy, Apache and Caddy, and variables such as `HTTPS_PORT`. */
 function byConfiguration(port: number, { service }: Evidence): boolean | undefined {
   const text = [...service.files.map(({ text = '' }) => text), ...service.configs]
     .join('\n')
@@ -40,7 +40,9 @@ function byConfiguration(port: number, { service }: Evidence): boolean | undefin
   const isNamed = Object.entries(service.variables).some(
     ([name, value]) => /(^|_)(HTTPS|SSL|TLS)_PORTS?$/i.test(name) && value === String(port),
   );
-  if (isNamed || /\sssl\b|SSLEngine\s+on/i.test([...listens, ...hosts].join('\n'))) return true;
+  const site = new RegExp(String.raw`^(https://\S*:${port}\s|\S*:${port}\s*\{[^}]*^\s*tls\s)`, 'm');
+  if (isNamed || site.test(text) || /\sssl\b|SSLEngine\s+on/i.test([...listens, ...hosts].join('\n')))
+    return true;
   // Without the word, TLS may still be switched on in a file that is included.
   return listens.length + hosts.length > 0 && !/\bssl\s+on\b|\binclude\b.*ssl|ssl_preread/i.test(text)
     ? false

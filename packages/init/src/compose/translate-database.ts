@@ -81,6 +81,11 @@ function noteOtherDatabases({ databases: { main, others }, note }: ServiceContex
 function initialDataOf({ service, databases: { main = '' }, note }: ServiceContext): string[] {
   return sqlScriptsOf(service).flatMap((script) => {
     const filled = databasesFilledBy(script, main);
+    if (script.text === undefined)
+      note(
+        script.key,
+        `${script.path} could not be read; check that it fills no other database than the main one`,
+      );
     if (filled.length === 0 || filled.includes(main)) return script.file ?? [];
     note(script.key, `${script.path} is left out, because it fills only ${filled.join(', ')}`);
     return [];

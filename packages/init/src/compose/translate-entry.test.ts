@@ -18,6 +18,7 @@ test('a port that speaks TLS is published as TCP, however the project shows that
       { build: '.' },
       { Dockerfile: 'FROM nginx\nCOPY a.conf /etc/nginx/conf.d/', 'a.conf': 'listen 81 ssl;' },
     ],
+    [81, conf, { 'a.conf': ':81 {\n  tls internal\n}' }],
     [5001, { environment: { ASPNETCORE_URLS: 'https://+:5001' } }],
     [5001, { environment: { KC_HTTPS_PORT: '5001' } }],
     [5001, { environment: { SERVER_SSL_ENABLED: 'true' } }],

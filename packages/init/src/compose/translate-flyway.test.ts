@@ -23,6 +23,12 @@ test("Flyway's files become the migrations, wherever its settings and its files 
   const conf = `flyway.url=${URL}\nflyway.password=hunter2\nflyway.locations=filesystem:/m`;
   const cases: [flyway: object, files?: Record<string, string>][] = [
     [{ ...MOUNTED, restart: 'always' }],
+    [{ command: MIGRATE, volumes: ['.:/flyway/sql'] }],
+    [{ ...MOUNTED, image: 'boxfuse/flyway', entrypoint: 'wait-for db:3306 -- flyway' }],
+    [
+      { volumes: [...MOUNTED.volumes, './run.sh:/run.sh'], entrypoint: 'sh /run.sh' },
+      { 'run.sh': `#!/bin/sh\nsleep 9\nflyway \\\n ${MIGRATE}\n` },
+    ],
     [
       { command: `${MIGRATE} -locations=filesystem:/project/sql`, volumes: ['.:/project'] },
       { 'other/V1__b.sql': '' },

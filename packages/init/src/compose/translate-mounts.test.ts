@@ -6,11 +6,21 @@ test('a mounted file that the service could write to is named as read-only', asy
   const volumes = [
     './a:/app/.env',
     './a:/app/b.ini:ro',
-    './a:/etc/nginx/nginx.conf',
+    './b:/etc/nginx/nginx.conf',
+    './a:/etc/nginx/blocked.conf',
     './sentinel.conf:/etc/redis/sentinel.conf',
   ];
-  const { said } = await translate({ ...project({ web: { ...WEB, volumes } }), a: '', 'sentinel.conf': '' });
-  assert.deepEqual(said.match(/\S+(?= is now read-only)/g), ['/app/.env', '/etc/redis/sentinel.conf']);
+  const { said } = await translate({
+    ...project({ web: { ...WEB, volumes } }),
+    a: '',
+    b: 'events {}',
+    'sentinel.conf': 'port 26379',
+  });
+  assert.deepEqual(said.match(/\S+(?= is now read-only)/g), [
+    '/app/.env',
+    '/etc/nginx/blocked.conf',
+    '/etc/redis/sentinel.conf',
+  ]);
 });
 
 test('a small folder that another container fills stays shared', async () => {
