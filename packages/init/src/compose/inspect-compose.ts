@@ -5,10 +5,12 @@ import type { Environment } from '@holdfast/base';
 import { fileText } from '@holdfast/base/files';
 import { readEnvFile, readText } from '@holdfast/spec/parse';
 import { ignoreRules } from '../build-context/context-entries.ts';
+import { readFlywayFiles } from './flyway-files.ts';
 import { baseImageOf, builtConfig, dockerfileOf, type ImageConfig } from './image-config.ts';
 import type { Compose, ComposeMount, ComposeService } from './project/compose-schema.ts';
 import { loadProject, type Project } from './project/load-project.ts';
 import { hasPlaceholder, withoutMarks } from './project/placeholder.ts';
+import { readOutline } from './script-outline.ts';
 import {
   below,
   readFolders,
@@ -19,7 +21,7 @@ import {
 } from './source-files.ts';
 
 export type PathFacts =
-  /** A large or binary file has no text. */
+  /** A large or binary file has no text, except that start-up SQL has its outline. */
   | { readonly kind: 'file'; readonly text: string | undefined; readonly isProgram: boolean }
   /** `files` are relative to the folder, and missing if it has too many to mount them one by one. */
   | { readonly kind: 'folder'; readonly files: readonly string[] | undefined };
@@ -34,6 +36,8 @@ export interface ComposeFacts extends Project {
   readonly dockerfiles: ReadonlyMap<string, string>;
   /** A sample of the code in the build contexts and the mounted folders. */
   readonly sources: SourceFiles;
+  /** The SQL and configuration files in and around what Flyway containers mount or copy. */
+  readonly flywayFiles: SourceFiles;
   /** The folders in the mounted ones. */
   readonly folders: ReadonlyMap<string, FileCounts>;
   /** The secret files that the project itself keeps out of its images. */
@@ -79,13 +83,17 @@ export async function inspectCompose(
   const compose = await withServerFiles(project.compose, folder, dockerfiles);
   const mounts = Object.values(compose.services ?? {}).flatMap(({ volumes = [] }) => volumes);
   const inspect = (path: string): Promise<PathFacts | undefined> => {
-    const isScripts = mounts.some(({ source, target }) => source === path && target.includes('initdb.d'));
-    return inspectPath(resolve(folder, path), isScripts ? MOST_SCRIPTS : MOST_FOLDER_ENTRIES);
+    const isScripts = mounts.some(
+      ({ source, target }) =>
+        source !== undefined && target.includes('initdb.d') && below(source, path) !== undefined,
+    );
+    return inspectPath(resolve(folder, path), isScripts);
   };
   const codeFolders = services.flatMap((service) => codeFoldersOf(service, dockerfiles));
   const dotenvs = codeFolders.map((path) => join(path, '.env'));
   const secretFiles = codeFolders.flatMap((path) => SECRET_FILES.map((name) => join(path, name)));
-  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...secretFiles], inspect);
+  const configs = services.flatMap((service) => copiedConfigsOf(service, dockerfiles));
+  const paths = await mapOf([...referredPaths(compose), ...envFiles, ...secretFiles, ...configs], inspect);
   const inFolders = [...paths].flatMap(([path, found]) =>
     found.kind === 'folder' ? (found.files ?? []).map((file) => join(path, file)) : [],
   );
@@ -99,6 +107,12 @@ export async function inspectCompose(
     folders: await readFolders(
       folder,
       codeFolders.filter((path) => mounts.some(({ source }) => source === path)),
+    ),
+    flywayFiles: await readFlywayFiles(
+      folder,
+      services
+        .filter((service) => /\bflyway\b/.test(baseImageOf(service, dockerfiles)))
+        .flatMap((service) => codeFoldersOf(service, dockerfiles)),
     ),
     ignoredFiles: await ignoredFiles(codeFolders, read),
     unread: others.filter((name) => !project.names.includes(name)),
@@ -133,6 +147,13 @@ function codeFoldersOf(service: ComposeService, dockerfiles: ComposeFacts['docke
     ...(build === undefined ? [] : ['.', ...copied].map((path) => join(build.context ?? '.', path))),
     ...volumes.flatMap(({ type, source = '' }) => (type === 'bind' ? [source] : [])),
   ].filter((path) => !/^[/~]/.test(path));
+}
+
+/** Returns the paths in the project that a Dockerfile copies into the configuration of a web server. */
+export function copiedConfigsOf(service: ComposeService, dockerfiles: ComposeFacts['dockerfiles']): string[] {
+  return (builtConfig({}, service, dockerfiles).copied ?? [])
+    .filter(({ target }) => /\/(etc\/(nginx|apache2|httpd|caddy|haproxy)|apache2\/conf)(\/|$)/.test(target))
+    .flatMap(({ sources }) => sources.map((path) => join(service.build?.context ?? '.', path)));
 }
 
 /** Start-up SQL and option files that a database's Dockerfile copies count as mounted, unless a mount hides them. */
@@ -209,13 +230,15 @@ function referredPaths({ services = {}, secrets, configs }: Compose): string[] {
 }
 
 /** A path that cannot be inspected counts as missing, which the translation reports. */
-async function inspectPath(path: string, mostEntries: number): Promise<PathFacts | undefined> {
+async function inspectPath(path: string, isScripts: boolean): Promise<PathFacts | undefined> {
+  const mostEntries = isScripts ? MOST_SCRIPTS : MOST_FOLDER_ENTRIES;
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isDirectory() === true)
     return { kind: 'folder', files: await fewFiles(path, mostEntries).catch(() => undefined) };
   if (stats?.isFile() !== true) return undefined;
-  const text =
+  const whole =
     stats.size > MOST_TEXT_BYTES ? undefined : await readFile(path).then(fileText, () => undefined);
+  const text = whole ?? (isScripts ? await readOutline(path) : undefined);
   return { kind: 'file', text: text && withoutMarks(text), isProgram: (stats.mode & 0o100) !== 0 };
 }
 
