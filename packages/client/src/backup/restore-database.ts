@@ -50,13 +50,13 @@ export async function planDatabaseRestore(
         { source, plan, login, holdsMigrations },
         show,
       );
-      const state = { plan, isHeld, hasLedger: database.isMain };
+      const state = { app, plan, isHeld, hasLedger: database.isMain };
       return {
         undo: undo ?? plan.archivedUntil,
         undoTarget: timeText(undo ?? plan.archivedUntil),
         migrationsHeld: holdsMigrations,
         inexact,
-        ledger: await continueAfterRestore(client, app, state, target, show),
+        ledger: await continueAfterRestore(client, state, target, show),
       };
     },
   };

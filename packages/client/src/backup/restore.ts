@@ -261,21 +261,24 @@ async function planInPlace(
       const result = { undo, undoTarget, replaced, migrationsHeld: holdsMigrations, inexact, prepared };
       return {
         ...result,
-        ledger: await continueAfterRestore(client, access.app, { plan, isHeld }, target, show),
+        ledger: await continueAfterRestore(client, { app: access.app, plan, isHeld }, target, show),
       };
     },
   };
 }
 
+interface RestoredData {
+  readonly app: App;
+  readonly plan: RestorePlan;
+  readonly isHeld: boolean;
+  /** False if the restore has left the ledger's database alone. */
+  readonly hasLedger?: boolean;
+}
+
 /** Brings the migrations and the ledger in line with restored data. A failure here is only a warning. */
 export async function continueAfterRestore(
   client: AppClient,
-  app: App,
-  {
-    plan,
-    isHeld,
-    hasLedger = true,
-  }: { readonly plan: RestorePlan; readonly isHeld: boolean; readonly hasLedger?: boolean },
+  { app, plan, isHeld, hasLedger = true }: RestoredData,
   target: Target,
   show: ShowProgress,
 ): Promise<readonly LostReceipts[]> {

@@ -54,7 +54,8 @@ test('a service keeps the database that it leaves until its old instances have g
     });
   const reached = (settings: DatabaseSettings) =>
     ['holdfast-service-web', 'holdfast-reader-ann'].map((user) => accessIn(settings)?.byUser[user]);
-  const [before, after] = [withDatabases(), withDatabases(['accounts'])];
+  const before = withDatabases();
+  const after = withDatabases(['accounts']);
   const moving = publishedSettings(after, publishedSettings(before));
   assert.deepEqual(reached(moving), [['accounts', 'shop'], ['accounts']]);
   assert.deepEqual(publishedSettings(after, moving), moving);

@@ -349,8 +349,8 @@ export class LocalServer implements BackupServer {
   }
 }
 
-function withoutFiles({ files: _, ...table }: OmittedFiles): OmittedTable {
-  return table;
+function withoutFiles({ table, database, cause }: OmittedFiles): OmittedTable {
+  return { table, cause, ...(database !== undefined && { database }) };
 }
 
 export async function move(from: string, to: string): Promise<void> {

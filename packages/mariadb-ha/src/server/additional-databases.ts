@@ -28,7 +28,7 @@ const TIMEOUT = 30_000;
 export class AdditionalDatabases {
   readonly #data: string;
   readonly #onChange: () => void;
-  #creating: Promise<void> | undefined;
+  #isCreating = false;
   #failure: string | undefined;
   #unnamed: readonly string[] = [];
   /** Whether the server lacked a database when it was last checked. */
@@ -54,10 +54,11 @@ export class AdditionalDatabases {
     this.#unnamed = unnamed;
     this.isIncomplete = missing.length > 0;
     if (!this.isIncomplete) this.#failure = undefined;
-    else this.#creating ??= this.#create(missing, accounts, port).finally(() => (this.#creating = undefined));
+    else if (!this.#isCreating) void this.#create(missing, accounts, port);
   }
 
   async #create(names: readonly string[], accounts: DatabaseAccounts, port: number): Promise<void> {
+    this.#isCreating = true;
     try {
       for (const name of names) {
         const migrator = migratorsIn(accounts).find(
@@ -72,6 +73,8 @@ export class AdditionalDatabases {
       this.#failure = NOT_WRITABLE.has(errorNumber(error))
         ? undefined
         : `${listed(names)} could not be created yet: ${messageOf(error)}`;
+    } finally {
+      this.#isCreating = false;
     }
   }
 }

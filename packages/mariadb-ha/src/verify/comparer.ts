@@ -7,7 +7,6 @@ import { messageOf, type Log } from '@holdfast/base';
 import { isAnyDatabaseLocked } from '@holdfast/mariadb';
 import { DRILL_SCHEMA } from '@holdfast/mariadb/accounts';
 import type { Queryable } from '@holdfast/mariadb/compare';
-import { hexText } from '@holdfast/mariadb/sql';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';

@@ -6,7 +6,7 @@ import { messageOf, UserError } from '@holdfast/base';
 import { platformOf, type AppClient, type Target } from '@holdfast/client';
 import { awaitsInitialData } from '@holdfast/client/database';
 import { NotEmpty, type Script } from '@holdfast/migrator/import';
-import { databasesOf, requireDatabase, type AppDatabase } from '@holdfast/spec';
+import { databasesOf, requireDatabase, type App, type AppDatabase } from '@holdfast/spec';
 import { importDatabase, type ImportRequest, type ImportResult } from './import.ts';
 
 export type InitialDataRequest = Pick<ImportRequest, 'replace' | 'dryRun' | 'allowNoPrimaryKey' | 'into'> & {
@@ -36,29 +36,9 @@ export async function importInitialData(
     throw new UserError('several databases have initialData. Name the one to replace: --into NAME');
   const results: ImportResult[] = [];
   for (const database of withFiles) {
-    const { name: into, migrations, initialData = [] } = database;
-    const name = keyOf(database);
-    // A file that several databases list is one script with USE statements. It begins in the first of them.
-    const listing = (file: string): string[] =>
-      databasesOf(app)
-        .filter((one) => one.initialData?.some((other) => resolve(folder, other) === resolve(folder, file)))
-        .map((one) => one.name);
-    const scripts = await Promise.all(
-      initialData.map(async (file) => ({
-        ...(await scriptAt(file, name, folder, onBytes)),
-        beginsIn: listing(file)[0],
-      })),
-    );
-    const siblings = initialData.flatMap(listing).filter((other) => other !== into);
-    const precedesMigrations = migrations !== undefined && migrations.run === undefined;
+    const own = await requestFor(database, { app, folder }, onBytes);
     try {
-      results.push(
-        await importDatabase(
-          client,
-          { ...request, into, precedesMigrations, name, source: { scripts, siblings } },
-          target,
-        ),
-      );
+      results.push(await importDatabase(client, { ...request, ...own }, target));
     } catch (error) {
       if (!isHeld || !(error instanceof NotEmpty)) throw error;
     }
@@ -67,6 +47,29 @@ export async function importInitialData(
   const isComplete = withFiles.length === databasesOf(app).filter(({ initialData }) => initialData).length;
   if (isHeld && isComplete) await (await client.database()).holdMigrationCommand(undefined);
   return results;
+}
+
+async function requestFor(
+  database: AppDatabase,
+  { app, folder }: { readonly app: App; readonly folder: string },
+  onBytes: InitialDataRequest['onBytes'],
+): Promise<ImportRequest> {
+  const { name: into, migrations, initialData = [] } = database;
+  const name = keyOf(database);
+  // A file that several databases list is one script with USE statements. It begins in the first of them.
+  const listing = (file: string): string[] =>
+    databasesOf(app)
+      .filter((one) => one.initialData?.some((other) => resolve(folder, other) === resolve(folder, file)))
+      .map((one) => one.name);
+  const scripts = await Promise.all(
+    initialData.map(async (file) => ({
+      ...(await scriptAt(file, name, folder, onBytes)),
+      beginsIn: listing(file)[0],
+    })),
+  );
+  const siblings = initialData.flatMap(listing).filter((other) => other !== into);
+  const precedesMigrations = migrations !== undefined && migrations.run === undefined;
+  return { into, name, precedesMigrations, source: { scripts, siblings } };
 }
 
 function keyOf(database: AppDatabase | undefined): string {

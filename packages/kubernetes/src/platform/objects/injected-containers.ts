@@ -82,14 +82,13 @@ export function migrationFiles(files: MigrationFiles, pullPolicy: string, suffix
 
 /** Returns a container that runs `holdfast` with `args` on the migration files. */
 export function migratorContainer(
-  name: string,
+  { name, suffix = '' }: { readonly name: string; readonly suffix?: string },
   args: readonly string[],
   images: Images,
   env: EnvVar[],
-  suffix = '',
 ): Container {
   return {
-    name,
+    name: name + suffix,
     image: images.database,
     imagePullPolicy: images.pullPolicy,
     args: [...args, '--folder', FILES_FOLDER],
@@ -122,11 +121,10 @@ function waitForMigrations(app: App, login: Login, images: Images, files: Migrat
     initContainers: [
       ...source.initContainers,
       migratorContainer(
-        WAIT_CONTAINER + suffix,
+        { name: WAIT_CONTAINER, suffix },
         ['migrate', 'wait', '--through-failures'],
         images,
         env,
-        suffix,
       ),
     ],
     volumes: source.volumes,

@@ -97,7 +97,7 @@ export function migrationJob(input: MigrationJobInput): Manifest {
         containers: [
           {
             ...migratorContainer(
-              'migrate',
+              { name: 'migrate' },
               argumentsOf(extent),
               images,
               migratorEnvironment(app, database.name),

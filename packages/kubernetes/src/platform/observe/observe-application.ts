@@ -14,7 +14,6 @@ import {
   type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
-  type MigrationsObservation,
   type Observation,
   type RolloutObservation,
 } from '@holdfast/engine/platform';
@@ -28,7 +27,6 @@ import type { App, Service } from '@holdfast/spec';
 import type { AppSessions } from '../handoff/app-sessions.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { observeJobs } from '../jobs/observe-jobs.ts';
-import { migrationCommand } from '../objects/command-job.ts';
 import { ANNOTATIONS, databaseServers, namesOf, PORTS, SERVICE_LABEL, canaryName } from '../objects/names.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { progressDeadline } from '../objects/service-objects.ts';
@@ -48,7 +46,6 @@ import {
   type Condition,
   type ConfigMap,
   type Deployment,
-  type Job,
   type Node,
   type PersistentVolumeClaim,
   type Pod,
