@@ -370,15 +370,18 @@ test('no other database leads to the live one, on a machine either', async () =>
     DB_HOST: 'db',
     TEST_URL: 'mysql://t@db/other',
   };
-  const { at, said } = await translate({
+  const { at } = await translate({
     ...project({ db: DB, web: { ...BUILT, environment } }),
     ...FOR_A_MACHINE,
   });
   assert.deepEqual(
     ['DB_TEST_DATABASE', 'TEST_URL'].map((key) => at(`services.web.env.${key}`)),
-    [{ value: 'other' }, { template: `mysql://t@${DATABASE_ADDRESS.template}/other` }],
+    [
+      { value: 'other' },
+      { template: `mysql://\${DATABASE_USER}:\${DATABASE_PASSWORD}@${DATABASE_ADDRESS.template}/other` },
+    ],
   );
-  assert.match(said, /services.web: names the database other/);
+  assert.deepEqual(at('services.web.databases'), ['shop', 'other']);
 });
 
 test('a service keeps its own DATABASE_URL, whatever it leads to', async () => {
@@ -875,4 +878,44 @@ test('Keycloak gets preferred affinity and the ports of its cluster, unless its 
   assert.match(said, /of 8080-8081 only the first is published/);
   const alone = await translate(project({ login: { ...keycloak, command: 'start-dev' } }));
   assert.equal(alone.at('services.login.stateful'), undefined);
+});
+
+test('a Keycloak whose instances would not find each other runs alone', async () => {
+  const cases: [image: string, command: string, isAlone: boolean][] = [
+    ['jboss/keycloak:latest', 'start', true],
+    ['quay.io/keycloak/keycloak:12.0.4', 'start', true],
+    ['quay.io/keycloak/keycloak:26.0.8', 'start', true],
+    ['quay.io/keycloak/keycloak:26.5', 'start-dev', true],
+    ['quay.io/keycloak/keycloak:26.1', 'start', false],
+    ['quay.io/keycloak/keycloak', 'start', false],
+  ];
+  for (const [image, command, isAlone] of cases) {
+    const { at, said } = await translate(project({ login: { image, command, ports: ['8080:8080'] } }));
+    assert.equal(at('services.login.instances.max'), isAlone ? 1 : undefined, image);
+    assert.equal(said.includes('login: has one instance'), isAlone, image);
+  }
+});
+
+test('a password inside JSON or YAML in a variable stays out of the file', async () => {
+  const environment = {
+    JSON: '{ "spring.datasource.username": "root", "spring.datasource.password": "hunter2" }',
+    YAML: 'database:\n  password: hunter2\n',
+    PHP: "['password' => 'hunter2']",
+    PLAIN: '{ "theme": "dark" }',
+  };
+  const { at, secrets } = await translate(project({ web: { ...WEB, environment } }));
+  for (const name of ['JSON', 'YAML', 'PHP'] as const) {
+    assert.deepEqual(at(`services.web.env.${name}`), secret(name));
+    assert.equal(secrets.get(name), environment[name]);
+  }
+  assert.deepEqual(at('services.web.env.PLAIN'), { value: environment.PLAIN });
+});
+
+test("PHP's prompt and a plain system's shell are named, whether or not the image was looked up", async () => {
+  const images = ['php:8-cli', 'php:7', 'ubuntu', 'php:8-fpm', 'php:8-apache'];
+  const { said } = await translate(
+    project(Object.fromEntries(images.map((image, index) => [`s${index}`, { image, tty: true }]))),
+    { 'php:7': { Entrypoint: ['docker-php-entrypoint'], Cmd: ['php', '-a'] } },
+  );
+  assert.deepEqual(said.match(/\w+(?=.command: the container starts only a prompt)/g), ['s0', 's1', 's2']);
 });

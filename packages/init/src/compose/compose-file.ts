@@ -66,7 +66,8 @@ function validText(file: Keys, note: Note): string | undefined {
 }
 
 /** The maps whose entries can be removed one by one. Any other key of a service is removed as a whole. */
-const DIVISIBLE = /^(services(\n[^\n]*(\n(env|files|volumes|ports|health))?)?|database(\nsettings)?)$/;
+const DIVISIBLE =
+  /^(services(\n[^\n]*(\n(env|files|volumes|ports|health))?)?|database(\nsettings|\nadditional(\n[^\n]*)?)?)$/;
 
 /** Lists parents before their children. */
 function pathsIn(value: unknown, path: readonly string[] = []): string[][] {

@@ -4,13 +4,14 @@ import { HOST_WORD, isOneOf, referencesIn } from './references.ts';
 import type { KeptService } from './translation.ts';
 
 const NAME_VARIABLE = /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i;
+const USER_VARIABLE = /(USER(_?NAME)?|LOGIN)(_+FILE)?$/i;
 const OTHER_PRODUCT = /POSTGRES|^PG|MONGO|REDIS|INFLUX/i;
 const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
 
 /** For each part of an account: the names that hold it in a client, and in the database's container. */
 const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: RegExp])[] = [
   ['PASSWORD', /(PASS|PASSWD|PASSWORD|PWD|PW)(_+FILE)?$/i, /^(MYSQL|MARIADB)_(ROOT_)?PASSWORD(_FILE)?$/],
-  ['USER', /(USER(_?NAME)?|LOGIN)(_+FILE)?$/i, /^(MYSQL|MARIADB)_USER(_FILE)?$/],
+  ['USER', USER_VARIABLE, /^(MYSQL|MARIADB)_USER(_FILE)?$/],
   ['NAME', NAME_VARIABLE, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
 ];
 
@@ -49,6 +50,16 @@ export function credentialPart(
     ([key, own]) => server?.test(key) === true && filled(own, 'secret') === filled(value, 'secret'),
   );
   return isForDatabase(name, value, isSame) ? part : undefined;
+}
+
+export function isUserVariable(
+  name: string,
+  value: string,
+  service: KeptService,
+  database: KeptService,
+): boolean {
+  const isByName = USER_VARIABLE.test(name) && DATABASE_WORD.test(name) && !OTHER_PRODUCT.test(name);
+  return isByName || credentialPart(name, value, service, database) === 'USER';
 }
 
 function isSwitch(name: string, value: string): boolean {

@@ -137,6 +137,14 @@ export function textsOf({
   return [...Object.values(variables), ...pairs, ...commands, ...texts];
 }
 
+export function neededServices({ source }: KeptService, services: readonly KeptService[]): KeptService[] {
+  const names = [
+    ...Object.keys(source.depends_on ?? {}),
+    ...(source.links ?? []).map((link) => link.split(':')[0]),
+  ];
+  return services.filter(({ composeName }) => names.includes(composeName));
+}
+
 export function hostsOf(name: string, source: ComposeService, all: Services): string[] {
   const links = all.flatMap(([, { links = [] }]) => links.map((link) => link.split(':')));
   const aliases = entriesOf(source.networks).flatMap(([, network]) => valueAt(network, 'aliases'));

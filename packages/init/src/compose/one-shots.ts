@@ -11,7 +11,7 @@ import { pointedValue } from './translate-addresses.ts';
 import { withoutSecrets } from './translate-environment.ts';
 import { translateFlyway } from './translate-flyway.ts';
 import { commandWords, shellLine } from './translate-process.ts';
-import type { Keys, KeptService, ServiceContext } from './translation.ts';
+import type { Keys, KeptService, Migrations, ServiceContext } from './translation.ts';
 
 const MIGRATES = /migrat|flyway|liquibase|alembic|db[: ](upgrade|prepare)/i;
 const TASK =
@@ -22,6 +22,8 @@ const KEEPS_RUNNING =
   /serve|work|queue|consume|watch|cron|schedul|daemon|start|fpm|foreground|corn\b|\bdev\b|\btail\b|\bdone\b|infinity/i;
 const REPLACES_DATA =
   /fresh|reset|drop|wipe|flush|truncate|rollback|restore|\.sql\b|\bdown\b|seed|fixtures|loaddata|schema:load|data-loss/i;
+
+const USES_OTHER_DATABASE = 'left out, because it runs once and uses another database';
 
 function ownCommand({ source: { entrypoint = [], command = [] } }: KeptService): string {
   return [...entrypoint, ...command].join(' ').trim();
@@ -51,60 +53,100 @@ export function runsOnce(service: KeptService, services: readonly KeptService[])
   return [MIGRATES, TASK, SQL_CLIENT].some((pattern) => pattern.test(text)) && !KEEPS_RUNNING.test(text);
 }
 
-/** Returns `migrations`. Files and a command exclude each other, and Flyway's files come first. */
+/** A database has either files or a command, and Flyway's files come first. */
 export function translateOneShots(
   tasks: readonly ServiceContext[],
   contexts: readonly ServiceContext[],
-): Keys | undefined {
-  let files: Keys | undefined;
+): Migrations {
+  const files = new Map<string, Keys>();
   for (const task of inStartOrder(tasks)) {
     const flyway = flywayOf(task.service, task.facts);
     if (flyway === undefined) continue;
-    if (usesOtherDatabase(task)) task.note('', 'left out, because it runs once and uses another database');
-    else if (files === undefined) files = translateFlyway(flyway, task);
-    else
+    const [main = ''] = task.databases.managed.keys();
+    const [name = main] = namedBy(task);
+    if (usesOtherServer(task) || !namedBy(task).every((one) => task.databases.managed.has(one)))
+      task.note('', USES_OTHER_DATABASE);
+    else if (files.has(name))
       task.note(
         '',
-        'left out, because a database has one folder of migrations; move its files into `migrations.path`',
+        `left out, because a database has one folder of migrations; move its files into \`${keyOf(name, task)}.path\``,
       );
+    else {
+      const migrations = translateFlyway(flyway, keyOf(name, task), task);
+      if (migrations !== undefined) files.set(name, migrations);
+    }
   }
-  return translateCommands(tasks, contexts, files !== undefined) ?? files;
+  return new Map([...files, ...translateCommands(tasks, contexts, files)]);
 }
 
-/** The commands run in one service, which gets the secrets that they need. */
+/** The commands of a database run in one service, which gets the secrets that they need. */
 function translateCommands(
   tasks: readonly ServiceContext[],
   contexts: readonly ServiceContext[],
-  isTaken: boolean,
-): Keys | undefined {
-  const lines: string[] = [];
-  let chosen: ServiceContext | undefined;
+  files: Migrations,
+): Migrations {
+  const chosen = new Map<string, { readonly host: ServiceContext; readonly lines: string[] }>();
   const all = [...tasks, ...contexts].map(({ service }) => service);
   for (const task of inStartOrder(tasks).filter(({ service }) => !isFlyway(service.image))) {
-    const host = [chosen ?? [], contexts].flat().find(({ service }) => canRun(service, task.service));
-    const reason = whyNoMigration(task, isAwaited(task.service, all));
-    // In a service, the same command would reach the live database, so `holdfast run` is no advice for it.
-    if (usesOtherDatabase(task)) task.note('', 'left out, because it runs once and uses another database');
+    const { host, name, hasImage } = placeOf(task, [
+      ...[...chosen.values()].map((one) => one.host),
+      ...contexts,
+    ]);
+    const key = keyOf(name, task);
+    const isTaken = files.has(name) || (chosen.get(name)?.host ?? host) !== host;
+    const reason =
+      whyNoMigration(task, isAwaited(task.service, all)) ?? (isTaken ? `\`${key}\` is taken` : undefined);
+    // In a service with another first database, the same command would reach that one, so `holdfast run` is no advice for it.
+    const isElsewhere =
+      host === undefined ? hasImage : reason !== undefined && name !== (host.reached[0] ?? name);
+    if (usesOtherServer(task) || isElsewhere) task.note('', USES_OTHER_DATABASE);
     else if (host === undefined)
       task.note(
         '',
-        'left out, because it runs once and exits, and no service has its image, user and mounts; run it yourself, or see `migrations`',
+        `left out, because it runs once and exits, and no service has its image, user and mounts; run it yourself, or see \`${key}\``,
       );
-    else if (reason !== undefined || isTaken || (chosen ?? host) !== host)
+    else if (reason === undefined) {
+      chosen
+        .getOrInsert(name, { host, lines: [] })
+        .lines.push(lineOf({ ...task, reached: host.reached }, host));
       task.note(
         '',
-        `left out, because it runs once and ${reason ?? '`migrations` is taken'}; to run it: holdfast run ${host.service.name} --context . -- COMMAND`,
+        `runs once, so it became \`${key}.run\` of ${host.service.name}, which runs before the services of each release start`,
       );
-    else {
-      chosen = host;
-      lines.push(lineOf(task, host));
+    } else
       task.note(
         '',
-        `runs once, so it became \`migrations.run\` of ${host.service.name}, which runs before the services of each release start`,
+        `left out, because it runs once and ${reason}; to run it: holdfast run ${host.service.name} --context . -- COMMAND`,
       );
-    }
   }
-  return chosen && { run: lines.join(' && '), service: chosen.service.name };
+  return new Map(
+    [...chosen].map(([name, { host, lines }]) => [
+      name,
+      { run: lines.join(' && '), service: host.service.name },
+    ]),
+  );
+}
+
+/** Finds the service that can run a task's command, and the database that it works on. */
+function placeOf(
+  task: ServiceContext,
+  contexts: readonly ServiceContext[],
+): { host: ServiceContext | undefined; name: string; hasImage: boolean } {
+  const named = namedBy(task);
+  const hosts = contexts.filter(({ service }) => canRun(service, task.service));
+  const fitting = hosts.filter(({ reached }) => named.every((name) => reached.includes(name)));
+  const host = fitting.find(({ reached }) => reached[0] === task.reached[0]) ?? fitting[0];
+  const [name = ''] = [...named, ...(host?.reached ?? []), ...task.reached];
+  return { host, name, hasImage: hosts.length > 0 };
+}
+
+function namedBy({ service, databases }: ServiceContext): readonly string[] {
+  return databases.usedBy.get(service) ?? [];
+}
+
+/** Returns the place of a database's migrations in `holdfast.yaml`. */
+function keyOf(name: string, { databases: { managed } }: ServiceContext): string {
+  return [...managed.keys()].indexOf(name) > 0 ? `database.additional.${name}.migrations` : 'migrations';
 }
 
 function inStartOrder(tasks: readonly ServiceContext[]): ServiceContext[] {
@@ -136,13 +178,9 @@ function whyNoMigration({ service, database }: ServiceContext, awaited: boolean)
   return ownCommand(service) === '' ? 'has no command of its own' : undefined;
 }
 
-function usesOtherDatabase({ service, database, databases, services }: ServiceContext): boolean {
-  if (database === undefined) return false;
+function usesOtherServer({ service, services }: ServiceContext): boolean {
   const others = services.filter(({ isServer, isDatabase }) => isServer && !isDatabase);
-  const usesOtherServer = others.some((server) =>
-    Object.values(service.variables).some((value) => pointsAt(value, server)),
-  );
-  return usesOtherServer || (databases.usedBy.get(service) ?? []).some((name) => name !== databases.main);
+  return others.some((server) => Object.values(service.variables).some((value) => pointsAt(value, server)));
 }
 
 function lineOf(task: ServiceContext, host: ServiceContext): string {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { keysOf } from '@holdfast/base';
 import { DB, project, translate, WEB, type Outcome } from '../../test/compose-projects.ts';
 
 function withScripts(
@@ -19,8 +20,8 @@ function withScripts(
   });
 }
 
-function othersIn({ said }: Outcome): string[] {
-  return said.match(/(?<=also has the database )[\w-]+/g) ?? [];
+function othersIn({ at }: Outcome): readonly string[] {
+  return keysOf(at('database.additional'));
 }
 
 test('the databases that start-up scripts create are found', async () => {
@@ -50,6 +51,13 @@ test('the database of a service is found in its variables, its command, its file
     [{ command: `start --db-url=${url}` }],
     [{ volumes: ['./a.conf:/a.conf:ro'] }, { 'a.conf': `db-url=${url}` }],
     [
+      { build: './login', environment: { SQL_HOST: 'db' } },
+      {
+        'login/Dockerfile': 'FROM a/java',
+        'login/application.properties': 'url=jdbc:mysql://${SQL_HOST:localhost}/${SQL_NAME:keycloak}',
+      },
+    ],
+    [
       { build: './login' },
       { 'login/Dockerfile': 'FROM a/java', 'login/application.properties': `url=${url}` },
     ],
@@ -60,9 +68,8 @@ test('the database of a service is found in its variables, its command, its file
       ...files,
     });
     assert.deepEqual(othersIn(outcome), ['keycloak']);
-    assert.deepEqual(outcome.said.match(/\w+: names the database \w+/g), [
-      'login: names the database keycloak',
-    ]);
+    assert.deepEqual(outcome.at('services.login.databases'), ['keycloak']);
+    assert.equal(outcome.at('services.web.databases'), undefined);
   }
 });
 
@@ -74,6 +81,7 @@ test('a script that fills only another database, or that the image does not run,
     'old/4.sql': 'CREATE TABLE d (id INT);',
   });
   assert.deepEqual(at('database.initialData'), ['init/1.sql']);
+  assert.deepEqual(at('database.additional.other.initialData'), ['init/2.sql', 'init/3.sql']);
 });
 
 test("a shell script's logins get the values of its variables, and one that nothing creates is named", async () => {
@@ -101,4 +109,42 @@ test('the databases of large and compressed scripts are found too', async () => 
   assert.deepEqual(othersIn(outcome), ['one', 'two']);
   assert.deepEqual(outcome.at('database.initialData'), ['init/1.sql', 'init/3.sql.xz']);
   assert.match(outcome.said, /3.sql.xz could not be read/);
+});
+
+test('a script that fills several databases is listed for each of them', async () => {
+  const { at } = await withScripts({
+    '1.sql': 'CREATE TABLE a (id INT);\nUSE one;\nCREATE TABLE b (id INT);',
+    '2.sql': 'USE two;\nCREATE TABLE c (id INT);\nUSE one;\nINSERT INTO b VALUES (1);',
+    '3.sql': 'USE two;\nCREATE PROCEDURE p() SELECT 1;',
+    '4.sql': 'USE one;\nUPDATE b SET id = 2;',
+  });
+  assert.deepEqual(at('database.initialData'), ['init/1.sql']);
+  assert.deepEqual(at('database.additional'), {
+    one: { initialData: ['init/1.sql', 'init/2.sql', 'init/4.sql'] },
+    two: { initialData: ['init/2.sql', 'init/3.sql'] },
+  });
+});
+
+test('a database that the file cannot have is named, and the others are kept', async () => {
+  const many = Array.from({ length: 30 }, (_, index) => `CREATE DATABASE d${index};`).join('\n');
+  const outcome = await withScripts(
+    {
+      '1.sql': 'CREATE DATABASE a_b; CREATE DATABASE `a-b`;\nUSE 2fa;\nCREATE TABLE a (id INT);',
+      '2.sql': many,
+    },
+    {},
+    { environment: { DB_HOST: 'db', DB_NAME: '2fa' } },
+  );
+  assert.equal(othersIn(outcome).length, 30);
+  assert.deepEqual(outcome.said.match(/(?<=the database )\S+(?= is left out)/g), ['2fa', 'a-b', 'd29']);
+  assert.match(outcome.said, /web: names the database 2fa, which is left out/);
+  assert.match(outcome.said, /1.sql puts into 2fa is left out/);
+  assert.deepEqual(outcome.at('database.initialData'), ['init/2.sql']);
+});
+
+test("a script that sets a database's collation is listed for it", async () => {
+  const { at } = await withScripts({
+    '1.sql': 'CREATE DATABASE one;\nCREATE DATABASE `two`\n  COLLATE utf8mb4_bin;',
+  });
+  assert.deepEqual(at('database.additional'), { one: {}, two: { initialData: ['init/1.sql'] } });
 });

@@ -1,9 +1,11 @@
 /** Finds the databases on a project's server, and which of them each service uses. Pure. */
+import { keycloakDatabases } from './database-access.ts';
 import { databasesIn, databasesOf, isNameVariable, pointsAt } from './database-use.ts';
 import { flywayOf } from './flyway-settings.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import { textsOf } from './kept-services.ts';
 import { isKeycloak } from './known-images.ts';
+import { managedAmong } from './managed-databases.ts';
 import { hasPlaceholder } from './project/placeholder.ts';
 import { sourcesIn } from './source-files.ts';
 import { databasesInScripts } from './start-up-scripts.ts';
@@ -15,10 +17,13 @@ export function databasesOn(
   server: KeptService,
   services: readonly KeptService[],
   facts: ComposeFacts,
-): Databases {
+  app: string,
+): Omit<Databases, 'reachedBy'> {
   const created = databasesInScripts(server).filter(isApplications);
   const clients = services.filter(({ isServer }) => !isServer);
-  const configured = clients.map((service) => configuredFor(service, server, created, facts));
+  const configured = clients.map((service) =>
+    configuredFor(withOwnVariables(service, clients), server, created, facts),
+  );
   const usedBy = new Map(
     clients.map((service, index) => {
       // A variable usually overrides what the code says.
@@ -27,9 +32,22 @@ export function databasesOn(
     }),
   );
   const named = [...configured.flat(), ...created, ...[...usedBy.values()].flat()];
-  // The main one is that which the image creates, or else the first that is named, if possible not for tests.
-  const main = createdByImage(server) ?? named.find((name) => !/test/i.test(name)) ?? named[0];
-  return { main, others: [...new Set(named)].filter((name) => name !== main), usedBy };
+  const ofKeycloak = keycloakDatabases(usedBy);
+  const live = named.filter((name) => !/test/i.test(name));
+  // The main one is that which the image creates, or else the first that is named, if possible not for tests or for Keycloak.
+  const main =
+    createdByImage(server) ?? live.find((name) => !ofKeycloak.includes(name)) ?? live[0] ?? named[0];
+  const others = [...new Set(named)].filter((name) => name !== main);
+  return { main, ...managedAmong(main, others, app), usedBy };
+}
+
+/** An env file that Keycloak shares with other services has the settings of both, and each reads only its own. */
+function withOwnVariables(service: KeptService, clients: readonly KeptService[]): KeptService {
+  const all = Object.entries(service.variables);
+  const hasSettings = all.some(([name]) => name.startsWith('KC_DB_URL'));
+  if (!hasSettings || !clients.some(({ image }) => isKeycloak(image))) return service;
+  const own = all.filter(([name]) => name.startsWith('KC_DB') === isKeycloak(service.image));
+  return { ...service, variables: Object.fromEntries(own) };
 }
 
 function isApplications(name: string): boolean {
@@ -91,8 +109,15 @@ function namedInCode(
   return folders
     .flatMap((folder) => sourcesIn(sources, folder))
     .flatMap(([path, text]) => {
-      if (!path.endsWith('database.yml')) return namedIn(text, server);
+      if (!path.endsWith('database.yml')) return namedIn(withVariables(text, variables), server);
       const section = text.split(/^(?=\w)/m).find((part) => part.startsWith(`${stage}:`)) ?? '';
       return [...section.matchAll(/^ +database: *["']?([\w-]+)["']? *$/gm)].map(([, name = '']) => name);
     });
+}
+
+/** Spring's settings take values from variables, as in `${MYSQL_HOST:localhost}`. */
+function withVariables(text: string, variables: KeptService['variables']): string {
+  return text.replaceAll(/\$\{(\w+)(?::-?([^{}]*))?\}/g, (all, name: string, fallback?: string) =>
+    Object.hasOwn(variables, name) ? String(variables[name]) : (fallback ?? all),
+  );
 }

@@ -1,4 +1,5 @@
 /** Reads the scripts that a database container runs when its data folder is empty. Pure. */
+import { isFreeDatabaseName } from '@holdfast/mariadb/options';
 import type { MountedFile } from './mounted-files.ts';
 import { filled } from './project/placeholder.ts';
 import type { KeptService } from './translation.ts';
@@ -11,9 +12,13 @@ const CREATES = new RegExp(
   String.raw`\bCREATE\s+(?:OR\s+REPLACE\s+)?(?:DATABASE|SCHEMA)(?:\s+/\*.*?\*/|\s+IF\s+NOT\s+EXISTS)?\s+${NAME}`,
   'gi',
 );
+const SETS_DEFAULTS = new RegExp(
+  String.raw`${CREATES.source}[^;]*?\b(?:CHARACTER\s+SET|CHARSET|COLLATE)\b`,
+  'gi',
+);
 /** Matches `USE` with its database, or a statement that fills a database, which it may name. */
 const USES_OR_FILLS =
-  /(?:^|;)\s*(?:USE\s+`?([\w-]+)|(?:CREATE\s+(?:OR\s+REPLACE\s+)?(?:TABLE|VIEW)(?:\s+IF\s+NOT\s+EXISTS)?|ALTER\s+TABLE|(?:INSERT|REPLACE)(?:\s+IGNORE)?\s+INTO)\s+(?:`?([\w-]+)`?\.)?)/gim;
+  /(?:^|;)\s*(?:USE\s+`?([\w-]+)|(?:CREATE\s+(?:OR\s+REPLACE\s+)?(?:TABLE|VIEW)(?:\s+IF\s+NOT\s+EXISTS)?|ALTER\s+TABLE|(?:INSERT|REPLACE)(?:\s+IGNORE)?\s+INTO|UPDATE|DELETE\s+FROM|CALL|CREATE\s+(?:OR\s+REPLACE\s+)?(?:DEFINER\s*=\s*\S+\s+)?(?:PROCEDURE|FUNCTION|TRIGGER|EVENT)(?:\s+IF\s+NOT\s+EXISTS)?|CREATE\s+(?:\w+\s+)?INDEX\s+\S+\s+ON)\s+(?:`?([\w-]+)`?\.)?)/gim;
 
 /** The official images ignore subfolders, and Bitnami's do not. */
 function isRun({ path }: MountedFile, { source: { command = [] }, image }: Server): boolean {
@@ -83,7 +88,7 @@ function loopedNames(script: string, { variables }: Server): string[] {
 }
 
 /**
- * Returns the databases that an SQL script puts tables or rows into.
+ * Returns the databases that an SQL script puts objects or rows into.
  * @param start the database in which each script starts
  */
 export function databasesFilledBy({ text = '' }: MountedFile, start: string): string[] {
@@ -92,5 +97,10 @@ export function databasesFilledBy({ text = '' }: MountedFile, start: string): st
   for (const [, used, qualifier] of withoutComments(text).matchAll(USES_OR_FILLS))
     if (used === undefined) names.add(qualifier ?? current);
     else current = used;
-  return [...names];
+  return [...names].filter(isFreeDatabaseName);
+}
+
+/** Returns the databases to which an SQL script gives a character set or a collation. */
+export function databasesConfiguredBy({ text = '' }: MountedFile): string[] {
+  return [...withoutComments(text).matchAll(SETS_DEFAULTS)].map(([, name = '']) => name);
 }

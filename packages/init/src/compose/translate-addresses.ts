@@ -87,12 +87,17 @@ function credential(name: string, value: string, context: ServiceContext): strin
   const database = context.rewritten.find(({ isDatabase }) => isDatabase);
   const part = database && credentialPart(name, value, context.service, database);
   if (part === undefined) return undefined;
-  return part === 'NAME' && !isLive([value], context) ? value : ofDatabase(part);
+  return part === 'NAME' ? databaseName(value, context) : ofDatabase(part);
 }
 
-/** A connection to another database of the server is not rewritten, so that it never reaches the live one. */
-function isLive(names: readonly string[], { databases }: ServiceContext): boolean {
-  return names.every((name) => name === databases.main);
+/** `DATABASE_NAME` has only the service's first database, so the others keep their names. */
+function databaseName(name: string, { reached: [first] }: ServiceContext): string {
+  return name === first ? ofDatabase('NAME') : name;
+}
+
+/** A connection to a database that the account does not reach is not rewritten. */
+function isReached(names: readonly string[], { reached }: ServiceContext): boolean {
+  return names.every((name) => reached.includes(name));
 }
 
 function isPublished(port: number, { services }: ServiceContext): boolean {
@@ -139,14 +144,14 @@ const CONNECTION = /(?:; +| += +|(?<=user|data|initial) |[^\s"'])+/gi;
 function withAddresses(text: string, path: string, context: ServiceContext): string {
   const database = context.rewritten.find(({ isDatabase }) => isDatabase);
   if (database === undefined) return withHosts(text, path, context);
-  const isOurs = (part: string): boolean => pointsAt(part, database) && isLive(databasesIn(part), context);
+  const isOurs = (part: string): boolean => pointsAt(part, database) && isReached(databasesIn(part), context);
   const user = ofDatabase('USER');
   const password = ofDatabase('PASSWORD');
   const rewritten = text.replace(CONNECTION, (connection) =>
     isOurs(connection)
       ? connection
           .replace(/(?<=\/\/)[^/]*@|[^/=]*@(?=tcp\()/, `${user}:${password}@`)
-          .replace(DATABASE_NAME, `$1${ofDatabase('NAME')}`)
+          .replace(DATABASE_NAME, (_, before: string, name: string) => before + databaseName(name, context))
           .replace(/\b((?:user ?(?:id|name)?|uid) *= *)[^;&]*/i, `$1${user}`)
           .replace(/\b((?:password|pwd) *= *)[^;&]*/i, `$1${password}`)
           .replace(/\b(port *= *)\d+/i, `$1${ofDatabase('PORT', '3306')}`)

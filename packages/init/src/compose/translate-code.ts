@@ -122,19 +122,19 @@ export function noteCode(context: ServiceContext): void {
   noteCompiledDotenv(context);
 }
 
+/** These images start a prompt by default. The list stands in where an image could not be looked up. */
+const STARTS_PROMPT =
+  /^(ruby|python|node|golang|openjdk|eclipse-temurin|php(?!.*(fpm|apache))|alpine|debian|ubuntu)(:|$)/;
+
 function notePrompt({ service, note }: ServiceContext): void {
   const { entrypoint, command } = service.source;
   const { Cmd, Entrypoint } = service.image;
   const start = [...(entrypoint ?? Entrypoint ?? []), ...(command ?? (entrypoint ? [] : Cmd) ?? [])].join(
     ' ',
   );
-  const isPrompt = /^(\S*entrypoint\S* )?(\/bin\/sh -c )?(\/bin\/)?(bash|sh|irb|jshell|node|python3?)$/.test(
-    start,
-  );
-  if (
-    isPrompt ||
-    (start === '' && /^(ruby|python|node|golang|openjdk|eclipse-temurin)(:|$)/.test(service.image.name))
-  )
+  const isPrompt =
+    /^(\S*entrypoint\S* )?(\/bin\/sh -c )?(\/bin\/)?(bash|sh|irb|jshell|node|python3?|php -a)$/.test(start);
+  if (isPrompt || (start === '' && STARTS_PROMPT.test(service.image.name)))
     note(
       'command',
       'the container starts only a prompt, which exits without a terminal; set `command` to what you type there',

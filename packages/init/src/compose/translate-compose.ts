@@ -10,6 +10,7 @@ import { RUNS_ONCE } from '../schedulers.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import { hasPlaceholder } from './project/placeholder.ts';
 import { ComposeSecrets } from './compose-secrets.ts';
+import { databaseAccess } from './database-access.ts';
 import { isFlyway, isTool } from './known-images.ts';
 import { runsOnce, translateOneShots } from './one-shots.ts';
 import { keptServices, hostsOf } from './kept-services.ts';
@@ -28,7 +29,13 @@ import {
   type ServiceContext,
 } from './translation.ts';
 
-const NO_DATABASES: Databases = { main: undefined, others: [], usedBy: new Map() };
+const NO_DATABASES: Databases = {
+  main: undefined,
+  managed: new Map(),
+  refused: [],
+  usedBy: new Map(),
+  reachedBy: new Map(),
+};
 
 export interface Translated {
   readonly file: Keys;
@@ -42,9 +49,12 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const guess = recognise({ ...folder, ...nameFacts(facts) });
   const found = keptServices(facts, note);
   const database = found.find(({ isDatabase }) => isDatabase);
-  const databases = database ? databasesOn(database, found, facts) : NO_DATABASES;
   const tasks = found.filter((service) => runsOnce(service, found));
   const services = found.filter((service) => !tasks.includes(service));
+  const named = database ? databasesOn(database, found, facts, guess.name) : NO_DATABASES;
+  const databases = database
+    ? { ...named, reachedBy: databaseAccess(database, services, tasks, named) }
+    : NO_DATABASES;
   const entry = entryOf(services, note);
   const { front } = entry;
   const fitsMachine = services.every(
@@ -69,6 +79,7 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
       ...shared,
       service,
       note: within(service, note),
+      reached: databases.reachedBy.get(service) ?? [],
       env: {},
       rewritten: [],
       provided: new Set<string>(),
@@ -80,11 +91,15 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
   const contexts = services.filter(({ isDatabase }) => !isDatabase).map(contextOf);
   const migrations = translateOneShots(tasks.map(contextOf), contexts);
   const { translated, builds } = translateServices(contexts, front, folder);
+  const [main = ''] = databases.managed.keys();
   const file = {
     name: guess.name,
     services: translated,
     ...entry.keys,
-    ...defined({ database: database && translateDatabase(contextOf(database)), migrations }),
+    ...defined({
+      database: database && translateDatabase(contextOf(database), migrations),
+      migrations: migrations.get(main),
+    }),
   };
   return {
     file: needsFolderServices(

@@ -3,10 +3,18 @@ import { defined } from '@holdfast/base';
 import { namesLike, settingNumber } from '@holdfast/mariadb/options';
 import { unlessEmpty } from '@holdfast/spec/parse';
 import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
-import { databasesFilledBy, sqlScriptsOf } from './start-up-scripts.ts';
+import { sqlScriptsOf } from './start-up-scripts.ts';
+import { translateInitialData } from './translate-initial-data.ts';
 import { translateLogins } from './translate-logins.ts';
 import { translateTimeZone, ZONE_FILE } from './translate-time-zone.ts';
-import { noteOtherKeys, type Keys, type Note, type KeptService, type ServiceContext } from './translation.ts';
+import {
+  noteOtherKeys,
+  type Keys,
+  type Migrations,
+  type Note,
+  type KeptService,
+  type ServiceContext,
+} from './translation.ts';
 
 /** Holdfast has its own accounts, health checks and process for the server. */
 const REPLACED_KEYS: readonly string[] = [
@@ -39,7 +47,7 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([['default_time_zone', 
 
 type Option = readonly [name: string, value: string | undefined];
 
-export function translateDatabase(context: ServiceContext): Keys {
+export function translateDatabase(context: ServiceContext, migrations: Migrations): Keys {
   const { service, note } = context;
   note('', 'became `database`, a new MariaDB; to bring its data along, see `holdfast database import`');
   noteLeftOut(service, note);
@@ -51,6 +59,12 @@ export function translateDatabase(context: ServiceContext): Keys {
   noteOtherDatabases(context);
   const { innodb_buffer_pool_size: pool, port, time_zone: zone, ...settings } = settingsOf(context);
   const bytes = Number(settingNumber(pool ?? ''));
+  const initialData = translateInitialData(context);
+  const [main = '', ...others] = context.databases.managed.keys();
+  const additional = others.map(
+    (name) =>
+      [name, defined({ migrations: migrations.get(name), initialData: initialData.get(name) })] as const,
+  );
   return {
     topology: 'single',
     ...defined({
@@ -60,7 +74,8 @@ export function translateDatabase(context: ServiceContext): Keys {
       hostNames: [...new Set(service.hosts)],
       hostPort: port === undefined || port === '3306' ? undefined : Number(port),
       logins: unlessEmpty(translateLogins(context)),
-      initialData: unlessEmpty(initialDataOf(context)),
+      initialData: initialData.get(main),
+      additional: unlessEmpty(Object.fromEntries(additional)),
     }),
   };
 }
@@ -69,27 +84,15 @@ function nameOf({ databases: { main = '' } }: ServiceContext): string | undefine
   return /^$|^\//.test(main) || hasPlaceholder(main) ? undefined : main;
 }
 
-function noteOtherDatabases({ databases: { main, others }, note }: ServiceContext): void {
-  for (const name of others)
+function noteOtherDatabases({ databases: { managed, refused, reachedBy }, note }: ServiceContext): void {
+  for (const name of refused)
     note(
       '',
-      `also has the database ${name}, but Holdfast manages only ${main}; a service that uses it will not find it`,
+      `the database ${name} is left out; \`database.additional\` takes up to 30 distinct names of at most 40 letters, digits, _ and - that begin with a letter`,
     );
-}
-
-/** An import takes the only database that a script fills for the application's, whatever its name. */
-function initialDataOf({ service, databases: { main = '' }, note }: ServiceContext): string[] {
-  return sqlScriptsOf(service).flatMap((script) => {
-    const filled = databasesFilledBy(script, main);
-    if (script.text === undefined)
-      note(
-        script.key,
-        `${script.path} could not be read; check that it fills no other database than the main one`,
-      );
-    if (filled.length === 0 || filled.includes(main)) return script.file ?? [];
-    note(script.key, `${script.path} is left out, because it fills only ${filled.join(', ')}`);
-    return [];
-  });
+  const reached = new Set([...reachedBy.values()].flat());
+  for (const name of [...managed.keys()].slice(1).filter((one) => !reached.has(one)))
+    note('', `no service is seen to use the database ${name}; add it to the \`databases\` of those that do`);
 }
 
 /** The command line overrides the option files, which override the variables. */

@@ -136,9 +136,9 @@ export function withoutSecrets(name: string, value: string, context: ServiceCont
   return isSecretName(name) ? hidden(name, text) : withoutInlineSecrets(text, `${name}_PASSWORD`);
 }
 
-/** Matches what precedes a password in a URL, a connection string or a command line, and then the password. */
+/** Matches what precedes a password in a URL, a connection string, JSON, YAML or a command line, and then the password. */
 const INLINE_SECRET =
-  /((?:\/\/|^(?=[^/]*@tcp\())[^/:@\s]*:(?=[^/\s]+@)|(?:pass|passwd|password|pwd|secret|token|key)["']?=|--[\w-]*(?:pass|password|secret|token|key|auth)\s+(?!-)|redis-cli\b.*\s-a\s+|(?:mysql|mariadb)\S*(?:\s.*)?\s-p)("[^"]*"|'[^']*'|[^\s/]+(?=@)|[^\s;&"']+)/gi;
+  /((?:\/\/|^(?=[^/]*@tcp\())[^/:@\s]*:(?=[^/\s]+@)|(?:pass|passwd|password|pwd|secret|token|key)(?:["']\s*(?::|=>)\s*(?=["'\d])|["']?=)|(?:^|\n)[ \t]*[\w.-]*(?:password|secret|token):[ \t]+|--[\w-]*(?:pass|password|secret|token|key|auth)\s+(?!-)|redis-cli\b.*\s-a\s+|(?:mysql|mariadb)\S*(?:\s.*)?\s-p)("[^"]*"|'[^']*'|[^\s/]+(?=@)|[^\s;&"']+)/gi;
 
 /** Replaces the passwords inside a text by the placeholder `name`. References to variables stay. */
 export function withoutInlineSecrets(text: string, name: string): string {

@@ -125,3 +125,28 @@ test("Flyway's files stay the migrations beside another task, and beside code th
     path: './sql',
   });
 });
+
+test('each database gets the files of its own Flyway container', async () => {
+  const second = (folder: string): Promise<Outcome> =>
+    translate({
+      ...project({
+        web: WEB,
+        schema: { image: 'flyway/flyway:11', command: MIGRATE, volumes: ['./sql:/flyway/sql'] },
+        audit: {
+          image: 'flyway/flyway:11',
+          command: MIGRATE.replace('/shop', '/audit'),
+          volumes: [`./${folder}:/flyway/sql`],
+        },
+        db: DB,
+      }),
+      'sql/V1__a.sql': '',
+      [`${folder}/V2__b.sql`]: '',
+    });
+  const { at, said } = await second('audit');
+  assert.deepEqual(at('migrations'), { path: './sql' });
+  assert.deepEqual(at('database.additional'), { audit: { migrations: { path: './audit' } } });
+  assert.match(said, /audit: became `database.additional.audit.migrations`.*take-over --database audit`/);
+  const nested = await second('sql/audit');
+  assert.deepEqual(nested.at('database.additional'), { audit: {} });
+  assert.match(nested.said, /database.additional.audit.migrations: left out of holdfast.yaml/);
+});

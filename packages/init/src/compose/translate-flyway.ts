@@ -33,19 +33,23 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   table: 'give that name to `holdfast migrate take-over --table`',
 };
 
-/** Returns `migrations`, or notes why there are none. */
-export function translateFlyway(flyway: Flyway, context: ServiceContext): Keys | undefined {
+/**
+ * Returns `migrations`, or notes why there are none.
+ * @param key their place in `holdfast.yaml`
+ */
+export function translateFlyway(flyway: Flyway, key: string, context: ServiceContext): Keys | undefined {
   const migrations = flyway.files.filter(({ file }) => MIGRATION.test(file));
   const folder = commonFolder(migrations.map(({ file }) => posix.dirname(file)));
   const reason = whyNotRun(flyway, context) ?? whyNoFolder(flyway, migrations, folder, context);
   if (reason !== undefined) {
-    context.note('', `left out, because ${reason}; no tables are created until you set \`migrations\``);
+    context.note('', `left out, because ${reason}; no tables are created until you set \`${key}\``);
     return undefined;
   }
   const path = folder.startsWith('.') ? folder : `./${folder}`;
+  const option = key === 'migrations' ? '' : ` --database ${flyway.databases[0]}`;
   context.note(
     '',
-    `became \`migrations\`, so Holdfast applies ${path} before the services of each release start; after importing data that Flyway has migrated, run \`holdfast migrate take-over\``,
+    `became \`${key}\`, so Holdfast applies ${path} before the services of each release start; after importing data that Flyway has migrated, run \`holdfast migrate take-over${option}\``,
   );
   noteSettings(flyway, context);
   noteFiles(flyway, folder, context);

@@ -1,55 +1,55 @@
-/** Finds the logins that a database container creates, so that the application can keep using them. Pure. */
+/** Translates the logins of the database container, so that the application can keep using them. Pure. */
+import { defined } from '@holdfast/base';
 import { credentialPart } from './database-use.ts';
-import { placeholder, placeholdersIn, revealed } from './project/placeholder.ts';
-import { scriptTextsOf } from './start-up-scripts.ts';
+import { placeholdersIn, revealed } from './project/placeholder.ts';
+import { isGranted, loginsOf, loginsShownBy } from './server-logins.ts';
 import type { Keys, KeptService, ServiceContext } from './translation.ts';
 
-const CREATED_USER =
-  /\b(?:CREATE\s+USER(?:\s+IF\s+NOT\s+EXISTS)?|ALTER\s+USER|GRANT\s[^;]*?\sTO)\s+['"`]?([\w.-]+)['"`]?(?:@\S+)?\s+IDENTIFIED\s+(?:WITH\s+\S+\s+)?BY\s+(['"])([^'"\\]*)\2/gi;
-
-/** Returns the value of a variable of the official images, which also take each from a file. */
-function setting({ variables, files }: KeptService, name: string): string | undefined {
-  const [value] = ['MARIADB_', 'MYSQL_'].flatMap(
-    (prefix) =>
-      variables[prefix + name] ??
-      files.find(({ path }) => path === variables[`${prefix}${name}_FILE`])?.text?.trimEnd() ??
-      [],
-  );
-  return value;
-}
-
-/** A shell script may compute a password, which the user must then supply. */
-function known(password = ''): string {
-  return /^\$(\{\w+\}|\(.*\)|[A-Z_]+)$/.test(password)
-    ? placeholder({ kind: 'required', name: 'PASSWORD' })
-    : password;
-}
-
-/** Returns the passwords by user. */
-function loginsOf(service: KeptService): Map<string, string | undefined> {
-  const allowsEmpty = Object.keys(service.variables).some((name) =>
-    /ALLOW_EMPTY_(ROOT_)?PASSWORD$/.test(name),
-  );
-  const rootPassword = setting(service, 'ROOT_PASSWORD') ?? (allowsEmpty ? '' : undefined);
-  const ofScripts = scriptTextsOf(service).flatMap((text) =>
-    [...text.matchAll(CREATED_USER)].map(([, user = '', , password]) => [user, known(password)] as const),
-  );
-  return new Map([
-    [revealed(setting(service, 'USER') ?? ''), setting(service, 'PASSWORD') ?? ''],
-    ['root', rootPassword],
-    ...ofScripts,
-  ]);
-}
-
-export function translateLogins({ service, secrets }: ServiceContext): Keys {
+export function translateLogins(context: ServiceContext): Keys {
+  const { service, secrets, note } = context;
   const entries = [...loginsOf(service)].flatMap(([user, password]): [string, Keys][] => {
     if (user === '' || password === undefined) return [];
-    if (password === '') return [[user, {}]];
+    const databases = databasesOfLogin(user, context);
+    if (databases?.length === 0) {
+      note(
+        '',
+        `the login ${user} is left out, because no service is seen to use it; see \`database.logins\``,
+      );
+      return [];
+    }
+    if (password === '') return [[user, defined({ databases })]];
     const isKnown = placeholdersIn(password).every(({ kind }) => kind === 'secret');
     const key = `DATABASE_${user.replaceAll(/\W/g, '_').toUpperCase()}_PASSWORD`;
-    return [[user, secrets.add(service.name, key, isKnown ? revealed(password) : undefined)]];
+    const source = secrets.add(service.name, key, isKnown ? revealed(password) : undefined);
+    return [[user, { ...source, ...defined({ databases }) }]];
   });
   return Object.fromEntries(entries);
+}
+
+/** A login's password is in each pod that accepts it, so it goes only to the databases of the services that may use it. */
+function databasesOfLogin(
+  user: string,
+  { service: server, databases }: ServiceContext,
+): string[] | undefined {
+  const { managed, reachedBy } = databases;
+  if (managed.size < 2) return undefined;
+  const firsts = [...reachedBy].flatMap(([client, reached]) =>
+    mayLogIn(client, reached, user, server) ? reached.slice(0, 1) : [],
+  );
+  return [...managed].flatMap(([name, inFile]) => (firsts.includes(name) ? inFile : []));
+}
+
+/** A service that shows no login has it in its code. An installer is given only root's password. */
+function mayLogIn(
+  client: KeptService,
+  reached: readonly string[],
+  user: string,
+  server: KeptService,
+): boolean {
+  const shown = loginsShownBy(client, server);
+  if (shown.length === 0) return reached.some((name) => isGranted(user, name, server));
+  const isInstaller = Object.keys(client.source.environment ?? {}).some((name) => /ROOT_PASS/i.test(name));
+  return shown.includes(user) || (user === 'root' && isInstaller);
 }
 
 /** An installer that is given the root password creates its own account, which no service may do here. */

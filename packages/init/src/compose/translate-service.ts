@@ -7,10 +7,10 @@ import type { FolderFacts, ProgramFacts } from '../folder-facts.ts';
 import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { pointsAt } from './database-use.ts';
-import { hasNoDatabaseClient, isTool } from './known-images.ts';
-import { textsOf } from './kept-services.ts';
-import { sharedSessionKeys } from './shared-sessions.ts';
+import { neededServices, textsOf } from './kept-services.ts';
+import { sharedSessionKeys, whySessionsAreNotShared } from './shared-sessions.ts';
 import { noteCode } from './translate-code.ts';
+import { noteNoAccount, translateDatabaseList } from './translate-database-list.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { translateHealth } from './translate-health.ts';
 import { noteUnknownLogin } from './translate-logins.ts';
@@ -34,7 +34,7 @@ export function translateService(context: ServiceContext, folder: FolderFacts): 
   const health = translateHealth(context);
   const volumes = translateVolumes(context);
   const files = translateFiles(context);
-  const needed = neededServices(context);
+  const needed = neededServices(context.service, context.services);
   const account = translateAccount(context, folder);
   const instances = translateInstances(context, folder, Object.keys(volumes).length > 0);
   const ports = translatePorts(context);
@@ -67,49 +67,23 @@ function hostNamesOf({ service, services }: ServiceContext): string[] | undefine
 
 /** A service keeps what it had under Compose: a login that may create its own tables, and no variables but its own. */
 function translateAccount(context: ServiceContext, folder: FolderFacts): Keys {
-  const { database, provided, env } = context;
+  const { database, provided, env, reached } = context;
   if (database === undefined) return {};
-  if (!mayUseDatabase(context, database)) return { databaseAccount: false };
-  const { usedBy, main } = context.databases;
-  for (const name of usedBy.get(context.service) ?? [])
-    if (name !== main)
-      context.note(
-        '',
-        `names the database ${name}, but Holdfast manages only ${main}; it needs a server or an application of its own`,
-      );
+  if (reached.length === 0) {
+    noteNoAccount(context);
+    return { databaseAccount: false };
+  }
+  const account = {
+    ...defined({ databases: translateDatabaseList(context, database) }),
+    changesSchema: true,
+  };
   noteUnknownLogin(context, database);
   if (![...provided].some((name) => name.startsWith('DATABASE_')))
-    return { changesSchema: true, databaseVariables: 'none' };
+    return { ...account, databaseVariables: 'none' };
   // The rewritten variables come with Holdfast's DATABASE_URL, which a framework may prefer to them.
   const template = databaseUrlFor(folder);
   if (template !== undefined) env['DATABASE_URL'] ??= { template };
-  return { changesSchema: true };
-}
-
-/** The project's own code may have the address anywhere. It gets in only with the password, as before. */
-function mayUseDatabase(
-  { service, services, databases, note }: ServiceContext,
-  database: KeptService,
-): boolean {
-  const isClient = (one: KeptService): boolean =>
-    textsOf(one).some((text) => pointsAt(text, database)) ||
-    (!hasNoDatabaseClient(one.image) && (databases.usedBy.get(one) ?? []).length > 0) ||
-    (!hasNoDatabaseClient(one.image) && neededServices({ service: one, services }).includes(database));
-  if (service.isServer) return false;
-  if (
-    service.source.build !== undefined ||
-    isClient(service) ||
-    /phpmyadmin|adminer/.test(service.image.name)
-  )
-    return true;
-  if (hasNoDatabaseClient(service.image)) return false;
-  const showsClient = services.some((other) => !other.isServer && !isTool(other.image) && isClient(other));
-  if (showsClient)
-    note(
-      '',
-      'shows no use of the database, so it gets no account; if it needs one, remove `databaseAccount`',
-    );
-  return !showsClient;
+  return account;
 }
 
 function noteDifferences({ service: { source, image, ports, isServer }, note }: ServiceContext): void {
@@ -132,17 +106,6 @@ function noteDifferences({ service: { source, image, ports, isServer }, note }: 
     );
 }
 
-function neededServices({
-  service: { source },
-  services,
-}: Pick<ServiceContext, 'service' | 'services'>): KeptService[] {
-  const names = [
-    ...Object.keys(source.depends_on ?? {}),
-    ...(source.links ?? []).map((link) => link.split(':')[0]),
-  ];
-  return services.filter(({ composeName }) => names.includes(composeName));
-}
-
 /** Compose runs one container, and stops it before it starts the next. A program with data may depend on both. */
 function translateInstances(
   { service, note }: ServiceContext,
@@ -156,7 +119,15 @@ function translateInstances(
       '',
       `has 1 instance instead of ${min}, because each would repeat the scheduled work; to scale it, move the scheduler to a service of its own`,
     );
-  const isAlone = min === 1 && (hasVolumes || !service.isHttp || buildsScheduler(service, folder));
+  const unshared = whySessionsAreNotShared(service);
+  if (unshared !== undefined)
+    note(
+      '',
+      `${min === 1 ? 'has one instance, which stops for each release' : 'its instances may not share their sessions'}, because ${unshared}`,
+    );
+  const isAlone =
+    min === 1 &&
+    (hasVolumes || unshared !== undefined || !service.isHttp || buildsScheduler(service, folder));
   return schedules || isAlone ? structuredClone(RUNS_ONCE) : { instances: { min } };
 }
 

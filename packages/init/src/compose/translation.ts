@@ -60,10 +60,18 @@ export interface Entry {
 /** The databases on the server that became `database`, as the project names them. */
 export interface Databases {
   readonly main: string | undefined;
-  readonly others: readonly string[];
+  /** Those that Holdfast manages, beginning with the main one, and the name of each in `holdfast.yaml`. */
+  readonly managed: ReadonlyMap<string, string>;
+  /** Those that a file cannot have, because of their names or their number. */
+  readonly refused: readonly string[];
   /** Those that each service is seen to use. */
   readonly usedBy: ReadonlyMap<KeptService, readonly string[]>;
+  /** Those that the account of each service reaches, beginning with the one in its `DATABASE_NAME`. */
+  readonly reachedBy: ReadonlyMap<KeptService, readonly string[]>;
 }
+
+/** The `migrations` of each database, by the project's name for it. */
+export type Migrations = ReadonlyMap<string, Keys>;
 
 export interface ServiceContext {
   readonly service: KeptService;
@@ -74,6 +82,8 @@ export interface ServiceContext {
   readonly app: string;
   readonly database: KeptService | undefined;
   readonly databases: Databases;
+  /** The service's entry of `databases.reachedBy`. It is empty without an account. */
+  readonly reached: readonly string[];
   /** The host names of all containers, including those that are left out. */
   readonly allHosts: readonly string[];
   /** The containers whose addresses are rewritten in the service's variables. */
