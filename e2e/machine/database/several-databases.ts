@@ -19,6 +19,7 @@ services:
   web: { ${run} }
   login: { ${run}, databases: ${login} }
 routes: { /: web, /login: login }
+router: { port: 0 }
 database:
   topology: ${topology}
   memory: 32Mi

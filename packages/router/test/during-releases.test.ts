@@ -25,7 +25,8 @@ let seen: string[] = [];
 /** Each version has only its own assets. The query says how it responds to the others. */
 function serveAssets(instance: TestInstance): void {
   const version = instance.name.replace(/-\d$/, '');
-  instance.upgrade = (socket) => socket.write('HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n');
+  instance.upgrade = (socket) =>
+    socket.on('error', () => undefined).write('HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n');
   instance.answer = (incoming, response) => {
     const { pathname, searchParams } = new URL(incoming.url ?? '', 'http://router');
     seen.push(`${instance.name} ${incoming.url}`);
@@ -194,21 +195,23 @@ test('a drain waits for uploads and responses that make progress, also from befo
   await eventually('the upload counts again', async () => (await count()) === 1);
 });
 
-test('an upload and a response that the removal of their instance cuts off are counted', async () => {
+test('what the removal of an instance cuts off is counted as that, and not as errors', async () => {
   const options = { host: HOST, port: router.port, agent: false };
   const upload = request({ ...options, path: '/single/slow', method: 'PUT' }).on('error', () => undefined);
   upload.write('a');
   const [response] = await once(request({ ...options, path: '/single/events' }).end(), 'response');
   response.on('error', () => undefined);
+  const headers = { connection: 'upgrade', upgrade: 'x' };
+  const [, socket] = await once(request({ ...options, path: '/single/', headers }).end(), 'upgrade');
+  socket.on('error', () => undefined).resume();
   await eventually(
-    'both have arrived',
-    async () => (await router.router.observe()).backends['single']?.servers[0]?.currentSessions === 2,
+    'all have arrived',
+    async () => (await router.router.observe()).backends['single']?.servers[0]?.currentSessions === 3,
   );
   await router.router.removeServer('single', 'old-1', 0);
   const meter = new TrafficMeter(join(router.folder, 'runtime.sock'));
-  const expected = (await isHaproxyAtLeast('3.0')) ? { cut: 0, errors: 2 } : { cut: 2, errors: 0 };
-  await eventually('both are counted', async () => {
-    const { cut = 0, errors } = (await meter.totals()).services['single'] ?? assert.fail();
-    return cut === expected.cut && errors === expected.errors;
-  });
+  // HAProxy 2.6 counts a WebSocket as a success, however it ends.
+  const expected = (await isHaproxyAtLeast('3.0')) ? 3 : 2;
+  const { cut, errors } = (await meter.totals()).services['single'] ?? assert.fail();
+  assert.deepEqual({ cut, errors }, { cut: expected, errors: 0 });
 });

@@ -134,6 +134,9 @@ test('a server that goes down and a failover are told apart from a rolling resta
     'server-down db-0',
     'failover database',
   ]);
+  const running = { ...PRIMARY, pid: 7 };
+  assert.deepEqual(kindsOf([running], [{ ...running, state: 'starting' }]), [], 'it only gets new settings');
+  assert.deepEqual(kindsOf([running], [{ ...running, state: 'starting', pid: 8 }]), ['server-down db-0']);
   assert.deepEqual(kindsOf([{ ...PRIMARY, warnings: [AWAITS_RESTART] }, REPLICA], [down, promoted]), [
     'switchover database',
   ]);

@@ -143,8 +143,11 @@ function isBroken(server: string, { members = [] }: Status['database']): boolean
   );
 }
 
-function isPlanned({ warnings = [] }: MemberStatus, { problem = '' }: MemberStatus): boolean {
-  return warnings.includes(AWAITS_RESTART) || problem.includes(' is terminating');
+/** A server on a machine counts as starting while the same process gets new accounts or settings. */
+function isPlanned({ warnings = [], pid }: MemberStatus, now: MemberStatus): boolean {
+  const { state, problem = '' } = now;
+  const getsSettings = state === 'starting' && problem === '' && pid !== undefined && pid === now.pid;
+  return getsSettings || warnings.includes(AWAITS_RESTART) || problem.includes(' is terminating');
 }
 
 /** Reports each database server that has stopped serving, unless a rolling restart stopped it or its pod was deleted. */

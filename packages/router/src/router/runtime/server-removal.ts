@@ -1,6 +1,7 @@
 /** Removes a server from a running router without stranding a user or aborting a request that could finish. */
 import { sleepOrThrow } from '@holdfast/base';
 import { CommandRefused, type RuntimeSocket } from '@holdfast/base/haproxy';
+import { notingCuts } from './cut-streams.ts';
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer } from './running-servers.ts';
 import { streamsAt, type ObservedServer } from './runtime-replies.ts';
@@ -45,10 +46,15 @@ export class ServerRemoval {
   /** See `HaproxyRouter.cutRequests`. */
   async cutRequests(): Promise<void> {
     const { service, name } = this.#leaving;
-    await this.#socket.tell(`shutdown sessions server ${this.#at}`, this.#signal);
-    const streams = streamsAt(await this.#socket.ask('show sess', this.#signal), service, name);
-    // HAProxy rejects this for a stream that has already ended, which is fine.
-    for (const stream of streams) await this.#socket.ask(`shutdown session ${stream}`, this.#signal);
+    const streams = async (): Promise<string[]> =>
+      streamsAt(await this.#socket.ask('show sess', this.#signal), service, name);
+    const cut = async (): Promise<void> => {
+      await this.#socket.tell(`shutdown sessions server ${this.#at}`, this.#signal);
+      // HAProxy rejects this for a stream that has already ended, which is fine.
+      for (const stream of await streams())
+        await this.#socket.ask(`shutdown session ${stream}`, this.#signal);
+    };
+    await notingCuts(this.#socket, { service, streams: (await streams()).length }, cut, this.#signal);
   }
 
   /** Entries are counted after requests, because with no request in flight none can recreate an entry. */

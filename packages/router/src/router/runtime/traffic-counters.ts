@@ -3,6 +3,7 @@ import { total, type Histogram } from '@holdfast/base/metrics';
 import { NEXT_ID, NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { missedAssets } from '../config/skew-protection.ts';
 import type { ResponseCounts } from './counters-schema.ts';
+import { cutAsErrors } from './cut-streams.ts';
 import { infoField, sessionTables, table } from './runtime-replies.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 
@@ -44,12 +45,13 @@ export function parseCounters(reply: string): TrafficCounters {
     const count = (column: string): number => (Number(row[column]) || 0) - (Number(passedOn?.[column]) || 0);
     const pages = count('dreq');
     // A response that had begun counts as aborted, and an upload without one has no status.
-    const cut = count('srv_abrt') + count('hrsp_other');
+    const excused = cutAsErrors(reply, name);
+    const cut = count('srv_abrt') + count('hrsp_other') + excused;
     // No user has seen these.
     const misses = missedAssets(reply, name);
     const counters = {
       responses: Math.max(0, total(RESPONSE_COLUMNS.map(count)) - misses),
-      errors: Math.max(0, count('hrsp_5xx') - pages),
+      errors: Math.max(0, count('hrsp_5xx') - pages - excused),
       rejected: Math.max(0, count('hrsp_4xx') - misses),
       pages,
       ...(cut > 0 && { cut }),
