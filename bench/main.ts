@@ -40,6 +40,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { queryStatistics, sqlProxy, sqlProxyBeside } from './sql-proxy.ts';
+import { databases } from './databases.ts';
 import { tables } from './tables.ts';
 import { up } from './up.ts';
 import { verify } from './verify.ts';
@@ -62,6 +63,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'query-statistics': queryStatistics,
   handoff,
   size,
+  databases,
   tables,
   operations,
   'first-use': firstUse,

@@ -76,6 +76,27 @@ test('a URL that asks for TLS never connects without it, also not through MariaD
   }
 });
 
+test('an additional database has its own URL and migrations', async () => {
+  const connection = await createConnection(connectionOptions(server.url()));
+  await using _ = { [Symbol.asyncDispose]: () => connection.end() };
+  await connection.query('CREATE DATABASE logins');
+  const url = Object.assign(new URL(server.url()), { pathname: '/logins' }).href;
+  const accounts = 'accounts: { url: { from: MY_ACCOUNTS }, migrations: { path: ./accounts } }';
+  const yaml = file
+    .replace('    run:', '    databases: [accounts]\n    run:')
+    .replace('MY_DATABASE }', `MY_DATABASE }, additional: { ${accounts} }`);
+  await using both = await AppFolder.create(yaml, {
+    files: { ...files, 'accounts/V1__users.sql': 'CREATE TABLE users (id INT PRIMARY KEY);\n' },
+    env: { MY_DATABASE: server.url(), MY_ACCOUNTS: url },
+  });
+  await both.must('up', '--detach');
+  const answer = await fetch(`http://127.0.0.1:${await both.routerPort()}/`);
+  assert.equal(((await answer.json()) as { greeting: string }).greeting, url);
+  const { stdout } = await both.must('database', 'shell', '--database', 'accounts', '-e', 'SHOW TABLES');
+  assert.match(stdout, /^users$/m);
+  assert.doesNotMatch(stdout, /entry/);
+});
+
 test('while it is down the services keep running, and the status says what it waits for', async () => {
   const { services: before } = await app.status();
   await server.kill();
