@@ -84,7 +84,7 @@ export function plannedWork(resources: AsyncDisposableStack): void {
 
   goesUnnoticed('scaling up and down', async () => {
     for (const count of [3, 2]) {
-      await run('scale', 'login', String(count));
+      await run('scale', `login=${count}`);
       await untilInstances(count);
     }
   });
