@@ -107,8 +107,11 @@ function body(): string {
   const grantWrites = `UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
       WHERE ${GRANTED_NAME} = ${name} AND ${mayWrite} AND Insert_priv <> writes;
     SET changed = changed + ROW_COUNT();`;
+  // A migrator can have changed only its own databases.
+  const caller = "SUBSTRING_INDEX(USER(), '@', 1)";
+  const isCallers = `(${caller} NOT LIKE '${migratorUser}%' OR Db IN (SELECT own.Db FROM mysql.db own WHERE own.User = ${caller}))`;
   const forEachDatabase = (statements: string): string =>
-    `FOR one IN (SELECT DISTINCT ${GRANTED_NAME} AS name FROM mysql.db WHERE ${mayWrite}) DO
+    `FOR one IN (SELECT DISTINCT ${GRANTED_NAME} AS name FROM mysql.db WHERE ${mayWrite} AND ${isCallers}) DO
       SET ${name} = one.name;
       SET writes = IF(EXISTS (SELECT 1 FROM ${tables} AND ${isOwn}), 'N', 'Y');
       ${statements}

@@ -1,4 +1,5 @@
 /** Runs one database's migrator in the background of the controller process, and tracks its progress. */
+import type { LimitFunction } from 'p-limit';
 import { UserError } from '@holdfast/base';
 import type { MigrationsObservation } from '@holdfast/engine/platform';
 import {
@@ -30,8 +31,15 @@ interface Failure {
   readonly retryAt?: number;
 }
 
+interface FileRuns {
+  /** Configures the shadow database for dry runs. */
+  readonly shadow: ShadowSettings;
+  /** Limits how many databases are migrated at once. */
+  readonly inTurn: LimitFunction;
+}
+
 export class DatabaseMigrator {
-  readonly #shadow: ShadowSettings;
+  readonly #files: FileRuns;
   readonly #context: MigrationCommandContext;
   readonly #onChange: () => void;
   readonly #announce: () => Promise<void>;
@@ -46,17 +54,17 @@ export class DatabaseMigrator {
   #timeout: number | undefined;
 
   /**
-   * `shadow` configures the shadow database for dry runs, and `context` is where a migration command runs.
-   * @param announce tells the database that `isCommandRunning` has changed
+   * @param context where a migration command runs
+   * @param announce tells the database that `isInCommand` has changed
    */
   constructor(
-    shadow: ShadowSettings,
+    files: FileRuns,
     context: MigrationCommandContext,
     onChange: () => void,
     announce: () => Promise<void>,
   ) {
     this.#announce = announce;
-    this.#shadow = shadow;
+    this.#files = files;
     this.#context = context;
     this.#onChange = onChange;
   }
@@ -189,7 +197,8 @@ export class DatabaseMigrator {
   }
 
   #migrate(run: Source & Pick<RunOptions, 'phase' | 'isUnused' | 'progress'>): Promise<MigrationReport> {
-    return runMigrations({ ...run, signal: this.#end.signal, shadow: this.#shadow });
+    const { shadow, inTurn } = this.#files;
+    return inTurn(() => runMigrations({ ...run, signal: this.#end.signal, shadow }));
   }
 
   async #attempt<Report>(work: (signal: AbortSignal) => Promise<Report>): Promise<Report | Failure> {

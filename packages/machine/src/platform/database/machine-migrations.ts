@@ -1,4 +1,6 @@
-/** Applies the migrations of all databases, one database at a time, because they share one command process and the machine. */
+/** Applies the migrations of all databases. Files are applied side by side, and commands in turn, because they share one process. */
+import { availableParallelism } from 'node:os';
+import pLimit from 'p-limit';
 import { defined } from '@holdfast/base';
 import {
   combinedContracts,
@@ -20,7 +22,7 @@ export class MachineMigrations {
   readonly #create: () => DatabaseMigrator;
   readonly #byDatabase = new Map<string, DatabaseMigrator>();
 
-  /** The parameters are those of `DatabaseMigrator`. */
+  /** @param announce tells the database that `isCommandRunning` has changed */
   constructor(
     shadow: ShadowSettings,
     context: MigrationCommandContext,
@@ -28,7 +30,9 @@ export class MachineMigrations {
     announce: () => Promise<void>,
   ) {
     this.#context = context;
-    this.#create = () => new DatabaseMigrator(shadow, context, onChange, announce);
+    // Each run may start a shadow server.
+    const inTurn = pLimit(availableParallelism());
+    this.#create = () => new DatabaseMigrator({ shadow, inTurn }, context, onChange, announce);
   }
 
   /** A command is about to start, or is running. An earlier controller may have started it. */
@@ -64,11 +68,13 @@ export class MachineMigrations {
     for (const migrator of this.#all) migrator.retry();
   }
 
-  /** Starts the next database whose set is not applied. The plan asks again until there is none. */
+  /** Starts the sets that are not applied, or else the next command. The plan asks again until there is none. */
   run({ migrations }: Version, extent: 'expand' | 'everything', active: Version | undefined): void {
-    const next = migrations.find((one) => this.#of(one).observe(one).state !== 'applied');
-    if (next !== undefined && this.#isIdle)
-      this.#of(next).run(next, extent, contractOf(active?.contract, next));
+    if (!this.#isIdle) return;
+    const due = migrations.filter((one) => this.#of(one).observe(one).state !== 'applied');
+    const withFiles = due.filter(({ source }) => source !== undefined);
+    for (const one of withFiles.length > 0 ? withFiles : due.slice(0, 1))
+      this.#of(one).run(one, extent, contractOf(active?.contract, one));
   }
 
   runContract({ migrations }: Version): void {
