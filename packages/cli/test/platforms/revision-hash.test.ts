@@ -54,7 +54,10 @@ function appWith(web: unknown, rest: object = { database: { topology: 'single' }
   return appFromData({ name: 'shop', services, routes: { '/': 'other', ...routeTo(web) }, ...rest });
 }
 
-const WITH_LEDGER = { database: { topology: 'single' }, ledger: { store: 'database' } };
+const WITH_LEDGER = {
+  database: { topology: 'single', additional: { other: {} } },
+  ledger: { store: 'database' },
+};
 
 function routeTo(web: unknown): object {
   return valueAt(web, 'port') === 'none' || valueAt(web, 'protocol') === 'tcp' ? {} : { '/web': 'web' };
