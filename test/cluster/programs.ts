@@ -12,5 +12,7 @@ export async function cachedProgram(name: string): Promise<string> {
 }
 
 export async function fetchPrograms(names: readonly string[]): Promise<void> {
-  await runScript(join(clusterFolder, 'programs'), names, { env: process.env, timeoutMs: TIMEOUT_MS });
+  // Each may have to be built from its source.
+  const timeoutMs = names.length * TIMEOUT_MS;
+  await runScript(join(clusterFolder, 'programs'), names, { env: process.env, timeoutMs });
 }
