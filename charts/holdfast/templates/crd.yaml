@@ -1118,6 +1118,9 @@ spec:
                         - one
                         - all
                       description: Whether one Galera server takes all writes (the default), or every server accepts them.
+                    staleReads:
+                      type: boolean
+                      description: Whether reads at `DATABASE_READ_URL` may miss recent writes instead of waiting for them. By default they may not.
                     failoverTimeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
@@ -1536,6 +1539,8 @@ spec:
                       message: "failoverTimeout: only topology replication and galera have it"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.verify)
                       message: "verify: only topology replication and galera have servers to compare"
+                    - rule: self.topology in ['replication', 'galera'] || !has(self.staleReads)
+                      message: "staleReads: only topology replication and galera have replicas"
                     - rule: self.topology == 'replication' || !has(self.withoutReplicas)
                       message: "withoutReplicas: only topology replication has it"
                     - rule: self.topology == 'galera' || !has(self.writers)

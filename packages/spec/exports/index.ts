@@ -52,6 +52,8 @@ export {
   hasSqlProxy,
   ledgerAccessOf,
   PRIMARY_WAIT,
+  allowsStaleReads,
+  staleReadsVariable,
   servicesWithAccount,
   SQL_PROXY_PORTS,
   STATEFUL_PORTS,

@@ -33,6 +33,8 @@ export interface ManagedDatabase {
   readonly instances: number;
   /** Set if the primary commits when no replica can acknowledge. Otherwise writes wait. */
   readonly writesAlone?: true;
+  /** Set if reads at `DATABASE_READ_URL` may miss acknowledged writes. */
+  readonly staleReads?: true;
   /** Set if every Galera server accepts writes. Otherwise only the primary does. */
   readonly isMultiPrimary?: true;
   /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */

@@ -30,6 +30,20 @@ export function hasSqlProxy({ database }: Pick<App, 'database'>, service: Servic
   return isManaged && hasDatabaseAccount(service) && service.databaseProxy !== false;
 }
 
+/** Without the SQL proxy nothing waits for a replica, so `DATABASE_READ_URL` then leads to one only if reads may be stale. */
+export function allowsStaleReads({ database }: Pick<App, 'database'>): boolean {
+  return database !== undefined && database.topology !== 'external' && database.staleReads === true;
+}
+
+/**
+ * Returns a variable for a service whose `DATABASE_READ_URL` changes with `database.staleReads`. The URL is not part of the revision
+ * hash, so this is what replaces its instances.
+ */
+export function staleReadsVariable(app: Pick<App, 'database'>, service: Service): Record<string, string> {
+  const isAffected = allowsStaleReads(app) && hasDatabaseAccount(service) && !hasSqlProxy(app, service);
+  return isAffected ? { HOLDFAST_STALE_READS: 'on' } : {};
+}
+
 /** The ledger is the database's data too, so a service without an account has to ask for it. */
 export function ledgerAccessOf({ ledgerAccess, databaseAccount }: Service): LedgerAccessLevel {
   return ledgerAccess ?? (databaseAccount === false ? 'none' : 'append');

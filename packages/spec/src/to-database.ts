@@ -24,6 +24,7 @@ export function toDatabase(database: NonNullable<AppFile['database']>, file: App
     memory,
     storage,
     ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
+    ...(server.staleReads === true ? { staleReads: true } : {}),
     ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
     ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
     ...defined({

@@ -1,4 +1,5 @@
 /** A session's connection to its current server, and what the routes allow it to do there. */
+import type { ReadGate } from './reads/read-gate.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Verdict } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
@@ -10,6 +11,8 @@ export class ServerLink {
   readonly #role: Role;
   /** The server has the session's state. */
   hasState = false;
+  /** Set for a session that only reads. */
+  gate: ReadGate | undefined;
   #isDrained = false;
 
   constructor(server: ServerConnection, routes: Routes, role: Role) {

@@ -48,6 +48,8 @@ export interface SessionHost {
   readonly budget: StatementBudget;
   /** @param ids gets the connection's id, if it is a session's */
   connect(route: Route, ids?: ConnectionIds): ServerConnection;
+  /** Returns whether the server has every write that was acknowledged before this call. */
+  passBarrier(session: SessionView, route: Route): Promise<boolean>;
   hasHidingCode(session: SessionView): Promise<boolean>;
   find(id: number): SessionView | undefined;
   /** With a reason, the event is logged too. */

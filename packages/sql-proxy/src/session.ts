@@ -26,6 +26,7 @@ import {
 } from './protocol/packets.ts';
 import { CannotContinue, INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
 import { CommandReader, type ClientCommand } from './read-command.ts';
+import { ReadGate } from './reads/read-gate.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route, Verdict } from './routing/route-table.ts';
 import { RunningCommand, type CommandOwner } from './running-command.ts';
@@ -195,6 +196,7 @@ export class Session implements SessionView, CommandOwner {
     const link = this.#usableLink();
     if (link === undefined) return;
     if (!link.hasState) return this.#work(() => this.#logIn(link));
+    if (!this.#isCurrent(link, command)) return;
     this.#host.waiting.remove(this);
     const approval = approved
       ? undefined
@@ -205,6 +207,21 @@ export class Session implements SessionView, CommandOwner {
       if (Buffer.isBuffer(outcome)) this.#answer(outcome);
       else if (link === this.#link) this.#on({ kind: 'approved', command: outcome });
     });
+  }
+
+  /** Returns whether the server has every write that the command must see. Otherwise the session waits, or has begun to leave. */
+  #isCurrent(link: ServerLink, command: ClientCommand): boolean {
+    const { gate, server } = link;
+    if (gate === undefined) return true;
+    const state = gate.stateFor(command, this.state.isInTransaction);
+    if (state === 'delayed') this.#waitForServer();
+    else if (state === 'check-snapshot') this.#work(() => gate.checkSnapshot(this.#placement(link)));
+    else if (state === 'give-up') server.cut('its replica is too far behind');
+    return state === 'open';
+  }
+
+  #waitForServer(): void {
+    this.#host.waiting.add(this, (error) => this.#giveUp(error));
   }
 
   /** Passes on a long command or a file, as fast as the server takes it. */
@@ -265,8 +282,7 @@ export class Session implements SessionView, CommandOwner {
 
   /** Returns the link if its server may get a command now. Otherwise the session waits, or has begun to leave. */
   #usableLink(): ServerLink | undefined {
-    const { routes, waiting } = this.#host;
-    const route = this.#link === undefined ? routes.choose(this.role) : undefined;
+    const route = this.#link === undefined ? this.#host.routes.choose(this.role) : undefined;
     if (route !== undefined) this.#attach(this.#host.connect(route, this.ids));
     const link = this.#link;
     const verdict = this.#verdict(true);
@@ -275,7 +291,7 @@ export class Session implements SessionView, CommandOwner {
     else if (verdict !== undefined && verdict !== 'wait') return link;
     // A command whose client has given up must not run later.
     else if (this.client.hasEnded) this.close();
-    else waiting.add(this, (error) => this.#giveUp(error));
+    else this.#waitForServer();
     return undefined;
   }
 
@@ -283,6 +299,16 @@ export class Session implements SessionView, CommandOwner {
     this.#link = new ServerLink(server, this.#host.routes, this.role);
     server.onLost = (reason) => this.#onLost(server, reason);
     server.onDrain = () => this.advance();
+    if (this.role !== 'reads') return;
+    this.#link.gate = new ReadGate({
+      route: server.route,
+      pass: () => this.#host.passBarrier(this, server.route),
+      onOpen: () => this.advance(),
+      onDelay: () => {
+        if (this.server === server && this.phase === 'waiting') this.#waitForServer();
+      },
+      clock: this.#host.clock,
+    });
   }
 
   #detach(): void {
@@ -321,7 +347,7 @@ export class Session implements SessionView, CommandOwner {
     const { server } = link;
     const [password] = this.#host.passwords(this.login.user);
     if (password === undefined) throw new CannotContinue('its account no longer exists');
-    this.#host.waiting.add(this, (error) => this.#giveUp(error));
+    this.#waitForServer();
     const ok = await server.logIn(this.login, password);
     if (forClient(this.#phase).kind === 'logging-in') {
       if (isMigratorUser(this.login.user)) await this.#host.admit(this, server);

@@ -13,6 +13,8 @@ import { MigratorReserve } from './migrator-reserve.ts';
 import { HidingCode } from './moving/hiding-code.ts';
 import { offered } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
+import { BarrierConnections } from './reads/barrier-connections.ts';
+import { ReadBarrier } from './reads/read-barrier.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
@@ -70,6 +72,8 @@ export class SqlProxy implements SessionHost {
   readonly #hidingCode = new HidingCode();
   readonly #reserve = new MigratorReserve();
   readonly #greeter = new Greeter(this);
+  readonly #barrierConnections = new BarrierConnections(this);
+  readonly #barrier: ReadBarrier;
   readonly #events = Object.fromEntries(EVENTS.map((event) => [event, 0])) as Record<ProxyEvent, number>;
   #timer: NodeJS.Timeout | undefined;
   #isFast = false;
@@ -81,6 +85,7 @@ export class SqlProxy implements SessionHost {
     this.passwords = passwords;
     this.#options = options;
     this.clock = clock;
+    this.#barrier = new ReadBarrier(routes, this.#barrierConnections);
     this.waiting = new WaitingRoom({
       limit: primaryWait,
       problem: () => routes.problem,
@@ -157,6 +162,7 @@ export class SqlProxy implements SessionHost {
   close(): void {
     for (const listener of this.#listeners) listener.close();
     for (const session of this.#sessions.values()) session.close();
+    this.#barrierConnections.close();
     this.routes.close();
     clearTimeout(this.#timer);
   }
@@ -228,6 +234,7 @@ export class SqlProxy implements SessionHost {
   #reconsider(): void {
     for (const session of this.#sessions.values()) session.reconsider();
     this.#greeter.reconsider();
+    this.#barrier.reconsider();
     this.#report();
   }
 
@@ -242,6 +249,11 @@ export class SqlProxy implements SessionHost {
       isEncrypted: this.#options.isEncrypted,
       claim: ids && ((id) => ids.claim(id)),
     });
+  }
+
+  passBarrier({ login }: SessionView, route: Route): Promise<boolean> {
+    this.#barrierConnections.login = login;
+    return this.#barrier.pass(route);
   }
 
   hasHidingCode(session: SessionView): Promise<boolean> {

@@ -49,6 +49,8 @@ export interface Membership {
   readonly lease: LeaseLocation;
   /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
   readonly writesAlone: boolean;
+  /** Whether the SQL proxies read from a replica without waiting for it. */
+  readonly staleReads: boolean;
   /** Whether every Galera server should accept writes. */
   readonly isMultiPrimary: boolean;
   /** How long the primary may be unresponsive before a failover, in ms. Overload can raise it (see timeouts.ts). */
@@ -115,6 +117,7 @@ function membershipIn(env: Environment): Membership | undefined {
     members,
     lease: leaseLocationIn(env),
     writesAlone,
+    staleReads: env['HOLDFAST_STALE_READS'] === 'on',
     isMultiPrimary: env['HOLDFAST_WRITERS'] === 'all',
     failoverTimeout,
     ...optional,

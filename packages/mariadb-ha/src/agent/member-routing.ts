@@ -38,6 +38,8 @@ export interface MemberRoutingDependencies {
   readonly runId: () => string | undefined;
   /** `database.failoverTimeout`, in ms. */
   readonly failoverTimeout: number;
+  /** `database.staleReads` */
+  readonly staleReads: boolean;
   readonly clock: () => number;
 }
 
@@ -97,14 +99,15 @@ export class MemberRouting {
   }
 
   #offer(): Offer {
-    const { self, member, keeper, coWriter, runId } = this.#deps;
+    const { self, member, keeper, coWriter, runId, staleReads } = this.#deps;
     const { primary, state, epoch = 0 } = keeper().lease ?? {};
     const mayOpen = primary === self && state !== 'released' && runId() !== undefined;
     const otherwise = mayOpen ? 'paused' : 'closed';
+    const replica = member().acceptsWrites ? 'closed' : this.#replicaAccess();
     return {
       primary: member().acceptsWrites ? 'open' : otherwise,
       coWriter: CO_WRITER[coWriter()],
-      replica: member().acceptsWrites ? 'closed' : this.#replicaAccess(),
+      ...(staleReads ? { replica } : { replica: 'closed', currentReplica: replica }),
       epoch,
     };
   }

@@ -12,6 +12,8 @@ export class SqlProxyAddress implements Disposable {
   readonly #logged: string[] = [];
   /** The URL of an account that may read and write all tables. */
   url = '';
+  /** The same account's URL for reads. */
+  readUrl = '';
 
   private constructor({ members }: ReplicatedDatabase) {
     const shared = { clock: () => performance.now(), log: (line: string) => void this.#logged.push(line) };
@@ -32,6 +34,7 @@ export class SqlProxyAddress implements Disposable {
   static async open(database: ReplicatedDatabase): Promise<SqlProxyAddress> {
     const address = new SqlProxyAddress(database);
     address.url = database.urlAt(await address.#proxy.listen('writes', HOST, 0));
+    address.readUrl = database.urlAt(await address.#proxy.listen('reads', HOST, 0));
     return address;
   }
 

@@ -57,7 +57,7 @@ export class SimulatedClients {
     this.#repeat(up, this.#read, 0);
     this.#connect('writes', this.#write, pause);
     this.#connect('primary', this.#read, 0);
-    this.proxy.connect('reads', () => this.#pause(REPLICA_PAUSE));
+    this.#connect('reads', this.#read, REPLICA_PAUSE);
   }
 
   /** A server that acknowledges after a later one has done so is a second primary. */
@@ -130,10 +130,12 @@ export class SimulatedClients {
     this.proxy.connect(
       role,
       () => this.#pause(pause),
-      (server, done) => {
+      () => {
         const { latest } = this;
-        if (!(server instanceof SimulatedMariadb)) return done();
-        this.#time.after(1, () => act(server, done, latest), server.process);
+        return (server, done) => {
+          if (!(server instanceof SimulatedMariadb)) return done();
+          this.#time.after(1, () => act(server, done, latest), server.process);
+        };
       },
     );
   }

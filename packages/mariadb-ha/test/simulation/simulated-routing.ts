@@ -42,6 +42,7 @@ export class SimulatedRouting {
       checkReplica: () => replicaAccess(replica),
       runId: () => (server()?.isAlive === true ? server()?.runId : undefined),
       failoverTimeout: DEFAULT_TIMEOUT,
+      staleReads: false,
       clock: () => time.now,
     });
     this.#context = context;

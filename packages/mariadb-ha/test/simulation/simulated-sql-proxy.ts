@@ -1,12 +1,19 @@
 /**
- * An SQL proxy with the real routing. Its sessions follow their verdicts as those of session.ts do, without the protocol. They always
+ * An SQL proxy with the real routing and read barrier. Its sessions follow their verdicts as those of session.ts do, without the protocol. They always
  * reach the servers, so only the fence keeps them from a deposed primary.
  */
 import { Routes } from '@holdfast/sql-proxy';
 import type { Role } from '@holdfast/sql-proxy/agent';
-import { isOneOfSeveral, type Route, type Verdict } from '@holdfast/sql-proxy/testing';
+import {
+  isOneOfSeveral,
+  needsBarrier,
+  ReadBarrier,
+  type Route,
+  type Verdict,
+} from '@holdfast/sql-proxy/testing';
 import { SimulatedProcess, type VirtualTime } from '@holdfast/testing/virtual-time';
 import type { Random } from '@holdfast/testing/random';
+import { SimulatedBarrierServers } from './simulated-barrier.ts';
 import { GaleraNode } from './simulated-galera.ts';
 import type { SimulatedLease } from './simulated-lease.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
@@ -50,9 +57,13 @@ export interface SqlProxyContext {
 
 interface Session {
   readonly role: Role;
-  readonly statement: Statement;
+  statement?: Statement;
   readonly pause: () => number;
-  link?: { readonly route: Route; readonly server: SqlServer } | undefined;
+  /** Called when the client sends a statement, before the proxy does. */
+  readonly begin: () => Statement;
+  link?:
+    | { readonly route: Route; readonly server: SqlServer; barrier?: 'asked' | 'passed' | undefined }
+    | undefined;
   state: 'idle' | 'pending' | 'busy';
   hasOpenWork: boolean;
   /** Ends the statement in flight. */
@@ -74,6 +85,7 @@ export class SimulatedSqlProxy {
   holdsTransactions = false;
   readonly #context: SqlProxyContext;
   readonly #routes: Routes;
+  readonly #barrier: ReadBarrier;
   readonly #sessions: Session[] = [];
   #timer: { isOver: boolean; readonly at: number } | undefined;
 
@@ -85,6 +97,12 @@ export class SimulatedSqlProxy {
       clock: () => time.now,
       log: () => undefined,
     });
+    const servers = new SimulatedBarrierServers(
+      time,
+      this.process,
+      ({ host }) => this.#agentAt(host).sqlServer,
+    );
+    this.#barrier = new ReadBarrier(this.#routes, servers);
     this.#routes.onChange = () => this.#reconsider();
     time.as(this.process, () => {
       this.#routes.seed(agents.map(({ address: { host } }) => ({ host, port: 1 })));
@@ -97,10 +115,10 @@ export class SimulatedSqlProxy {
   }
 
   /** Adds a client that sends one statement after the other. */
-  connect(role: Role, pause: () => number, statement: Statement = (_, done) => done()): void {
+  connect(role: Role, pause: () => number, begin: () => Statement): void {
     const session: Session = {
       role,
-      statement,
+      begin,
       pause,
       state: 'idle',
       hasOpenWork: false,
@@ -154,6 +172,7 @@ export class SimulatedSqlProxy {
     session.state = 'idle';
     const begin = (): void => {
       session.state = 'pending';
+      session.statement = session.begin();
       this.#advance(session);
     };
     this.#context.time.after(session.pause(), begin, this.process);
@@ -193,6 +212,7 @@ export class SimulatedSqlProxy {
 
   #reconsider(): void {
     for (const session of this.#sessions) this.#advance(session);
+    this.#barrier.reconsider();
     this.#report();
   }
 
@@ -211,8 +231,25 @@ export class SimulatedSqlProxy {
     if (session.state === 'pending') session.link ??= this.#open(session.role);
     const verdict = this.#follow(session);
     if (session.state !== 'pending') return;
-    if (session.link === undefined || verdict === 'wait') this.#schedule(TIMING.waiting);
-    else this.#send(session, session.link);
+    const { link } = session;
+    if (link === undefined || verdict === 'wait' || !this.#isCurrent(session, link))
+      this.#schedule(TIMING.waiting);
+    else this.#send(session, link);
+  }
+
+  /** A transaction on a replica that is behind is given up at once, which the real session does after a wait. */
+  #isCurrent(session: Session, link: NonNullable<Session['link']>): boolean {
+    if (session.role !== 'reads' || !needsBarrier(link.route) || link.barrier === 'passed') return true;
+    if (link.route.isBehind) session.hasOpenWork = false;
+    if (link.barrier === 'asked') return false;
+    const { sentAt } = session;
+    link.barrier = 'asked';
+    void this.#barrier.pass(link.route).then((hasPassed) => {
+      if (session.sentAt !== sentAt) return;
+      link.barrier = hasPassed ? 'passed' : undefined;
+      if (hasPassed) this.#advance(session);
+    });
+    return false;
   }
 
   /** Takes the session off its server if the verdict says so. */
@@ -251,8 +288,10 @@ export class SimulatedSqlProxy {
     this.#report();
   }
 
-  #send(session: Session, { route, server }: NonNullable<Session['link']>): void {
+  #send(session: Session, link: NonNullable<Session['link']>): void {
     const { time, random } = this.#context;
+    const { route, server } = link;
+    link.barrier = undefined;
     if (session.role !== 'reads' && !isOneOfSeveral(route, session.role)) this.#checkPrimary(route, server);
     session.state = 'busy';
     session.sentAt = time.now;
@@ -265,7 +304,7 @@ export class SimulatedSqlProxy {
       if (session.link !== undefined) this.#follow(session);
     };
     session.end = end;
-    session.statement(server, () => void time.after(0, end, this.process));
+    session.statement?.(server, () => void time.after(0, end, this.process));
   }
 
   /** This is the fence. A Galera server outside the primary component rejects every statement by itself. */

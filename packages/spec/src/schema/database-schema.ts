@@ -127,6 +127,12 @@ export const database = group('topology and more', {
     .enum(['one', 'all'], { error: 'one or all' })
     .optional()
     .describe('Whether one Galera server takes all writes (the default), or every server accepts them.'),
+  staleReads: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe(
+      'Whether reads at `DATABASE_READ_URL` may miss recent writes instead of waiting for them. By default they may not.',
+    ),
   failoverTimeout: durationWithin('1s', '60s', '2s')
     .optional()
     .describe('How long the primary may be unresponsive before a failover, by default 2s.'),

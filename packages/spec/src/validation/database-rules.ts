@@ -11,7 +11,14 @@ import { expectedValue, refused, unknownService, wrongValue, type RuleFinding } 
 
 type DatabaseDraft = NonNullable<AppDraft['database']>;
 
-const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout', 'verify', 'zones'] as const;
+const SEVERAL_SERVER_KEYS = [
+  'instances',
+  'withoutReplicas',
+  'staleReads',
+  'failoverTimeout',
+  'verify',
+  'zones',
+] as const;
 
 /** The keys that apply only to a server that Holdfast manages. */
 const MANAGED_SERVER_KEYS: readonly (keyof DatabaseDraft)[] = [

@@ -193,6 +193,8 @@ export interface SessionReport {
   /** The statements that would set up the current or next transaction again. */
   characteristics?: string;
   hasTableLocks?: boolean;
+  /** The transaction has read transactional tables, and no others. */
+  readsOnlySnapshot?: boolean;
 }
 
 /** Parses an OK packet, which also ends rows if the client has deprecated EOF packets. */
@@ -247,8 +249,10 @@ function readEntries(entries: Buffer, keeps: string): { report: SessionReport; k
     const data = fields.counted();
     if (type === TRACKER.stateChange) report.hasChanged = true;
     else if (type === TRACKER.characteristics) report.characteristics = data.toString('latin1', 1);
-    else if (type === TRACKER.transactionState) report.hasTableLocks = data.includes('L');
-    else if (keeps === 'usual') kept.push(entries.subarray(from, fields.at));
+    else if (type === TRACKER.transactionState) {
+      report.hasTableLocks = data.includes('L');
+      report.readsOnlySnapshot = data.includes('R') && !data.includes('r');
+    } else if (keeps === 'usual') kept.push(entries.subarray(from, fields.at));
   }
   return { report, kept: keeps === 'all' && entries.length > 0 ? [entries] : kept };
 }

@@ -19,10 +19,21 @@ export interface Route {
   /** After a failed connection, no new one is tried before this time. */
   retryAt: number;
   sessions: number;
+  /** It has not passed the read barrier in time. */
+  isBehind: boolean;
 }
 
 export function newRoute(host: string, update?: RoutingUpdate): Route {
-  return { host, update, leasedUntil: 0, confirmedUntil: 0, askedAt: undefined, retryAt: 0, sessions: 0 };
+  return {
+    host,
+    update,
+    leasedUntil: 0,
+    confirmedUntil: 0,
+    askedAt: undefined,
+    retryAt: 0,
+    sessions: 0,
+    isBehind: false,
+  };
 }
 
 export type Verdict =
@@ -38,19 +49,26 @@ export type Verdict =
 const LEAVE = 1;
 const CUT = 3;
 
-const OWN_ACCESS = { writes: 'coWriter', reads: 'replica', primary: undefined } as const;
+/** Returns what a server offers to a role other than by being the primary. */
+function ownAccess({ update }: Route, role: Role): Access {
+  if (update === undefined || role === 'primary') return 'closed';
+  return role === 'writes' ? update.coWriter : (update.currentReplica ?? update.replica);
+}
+
+/** Returns whether reads must pass the read barrier there. The primary has every acknowledged write, unless other servers write too. */
+export function needsBarrier({ update }: Route): boolean {
+  if (update?.currentReplica === undefined) return false;
+  return update.currentReplica !== 'closed' || update.coWriter !== 'closed';
+}
 
 export function verdictOf(routes: readonly Route[], route: Route, role: Role, now: number): Verdict {
   const { update } = route;
   if (update === undefined) return { cut: 'its server is no longer part of the database' };
-  const key = OWN_ACCESS[role];
-  if (key !== undefined && update[key] !== 'closed')
-    return asSecondary(routes, route, { role, access: update[key] }, now);
+  if (isOneOfSeveral(route, role)) return asSecondary(routes, route, role, now);
   const standing = standingOf(routes, route, now);
   if (standing === 'replaced') return { cut: 'its server has lost its role' };
   const verdict = verdictFor(update.primary, standing === 'sole' && route.leasedUntil > now);
-  const hasBetter =
-    verdict === 'use' && key !== undefined && routes.some((one) => takesSessions(one, key, now));
+  const hasBetter = verdict === 'use' && routes.some((one) => takesSessions(one, role, now));
   return hasBetter ? 'improve' : verdict;
 }
 
@@ -81,23 +99,25 @@ function rivalUpdate(other: Route, own: RoutingUpdate, now: number): RoutingUpda
   return isRival && !isSilent(other, now) ? update : undefined;
 }
 
-/** Reads may be stale anyway, and Galera itself keeps writers apart, so the agent's silence only suggests that the server hangs too. */
-function asSecondary(
-  routes: readonly Route[],
-  route: Route,
-  { role, access }: { readonly role: Role; readonly access: Access },
-  now: number,
-): Verdict {
+/** The barrier keeps reads current, and Galera itself keeps writers apart, so the agent's silence only suggests that the server hangs too. */
+function asSecondary(routes: readonly Route[], route: Route, role: Role, now: number): Verdict {
   const silence = silenceOf(route, now);
-  if (silence < LEAVE) return verdictFor(access, route.confirmedUntil > now);
+  if (silence < LEAVE) {
+    const verdict = verdictFor(ownAccess(route, role), route.confirmedUntil > now);
+    const hasBetter = verdict === 'use' && lags(route, role) && choose(routes, role, now) !== undefined;
+    return hasBetter ? 'improve' : verdict;
+  }
   if (choose(routes, role, now) === undefined) return 'wait';
   return silence < CUT ? 'finish' : { cut: "its server's agent does not respond" };
 }
 
 /** Returns whether other sessions of the role may be on other servers. */
-export function isOneOfSeveral({ update }: Route, role: Role): boolean {
-  const key = OWN_ACCESS[role];
-  return key !== undefined && update !== undefined && update[key] !== 'closed';
+export function isOneOfSeveral(route: Route, role: Role): boolean {
+  return ownAccess(route, role) !== 'closed';
+}
+
+function lags(route: Route, role: Role): boolean {
+  return role === 'reads' && route.isBehind;
 }
 
 function verdictFor(access: Access, isConfirmed: boolean): Verdict {
@@ -114,20 +134,20 @@ export function isSilent(route: Route, now: number): boolean {
   return silenceOf(route, now) >= LEAVE;
 }
 
-function takesSessions(route: Route, key: 'coWriter' | 'replica', now: number): boolean {
-  return route.update?.[key] === 'open' && route.retryAt <= now && !isSilent(route, now);
+function takesSessions(route: Route, role: Role, now: number): boolean {
+  const isAvailable = route.retryAt <= now && !isSilent(route, now) && !lags(route, role);
+  return isAvailable && ownAccess(route, role) === 'open';
 }
 
 /** Returns the server for a session that has none. Reads and co-writers' sessions go to the primary if no other server takes them. */
 export function choose(routes: readonly Route[], role: Role, now: number): Route | undefined {
-  const key = OWN_ACCESS[role];
-  const own = key === undefined ? [] : routes.filter((route) => takesSessions(route, key, now));
+  const own = routes.filter((route) => takesSessions(route, role, now));
   if (own.length > 0) return own.reduce((least, route) => (route.sessions < least.sessions ? route : least));
   // A co-writer that is the primary too must not get back the sessions that it drains.
-  const isOpen = ({ update, retryAt }: Route): boolean =>
-    update?.primary === 'open' &&
-    retryAt <= now &&
-    (key === undefined || !['draining', 'paused'].includes(update[key]));
+  const isOpen = (route: Route): boolean =>
+    route.update?.primary === 'open' &&
+    route.retryAt <= now &&
+    !['draining', 'paused'].includes(ownAccess(route, role));
   const primaries = routes.filter((route) => isOpen(route) && standingOf(routes, route, now) === 'sole');
   return (
     primaries.find((route) => route.leasedUntil > now) ?? primaries.find((route) => !isSilent(route, now))

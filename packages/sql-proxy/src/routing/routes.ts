@@ -84,6 +84,15 @@ export class Routes {
     return this.#isHeld && (verdict === 'use' || verdict === 'improve') ? 'finish' : verdict;
   }
 
+  /** Returns the primary if its write lease is valid, also while it is drained. It keeps the lease renewed. */
+  leasedPrimary(): Route | undefined {
+    return this.#routes.find((route) => {
+      if (route.update === undefined || route.update.primary === 'closed') return false;
+      const verdict = this.verdict(route, 'primary', true);
+      return verdict === 'use' || verdict === 'finish';
+    });
+  }
+
   /** Returns whether the server's agent responds, and so can end what must not go on there. */
   isSupervised(route: Route): boolean {
     return this.#linkOf.get(route)?.isConnected === true && !isSilent(route, this.#options.clock());

@@ -24,7 +24,10 @@ export interface Offer {
   readonly primary: Access;
   /** As one of several writers. */
   readonly coWriter: Access;
+  /** For reads that may be stale, which takes `database.staleReads`. */
   readonly replica: Access;
+  /** For reads behind the read barrier. A proxy that does not know this field reads from the primary, and so is not stale either. */
+  readonly currentReplica?: Access;
   readonly epoch: number;
   /** The drain is for a switchover, after which the server finishes the reads that are running. */
   readonly keepsReads?: true;

@@ -116,7 +116,14 @@ export class UpdateFeed implements UpdateSource, ClientDrain {
     };
     const primary = drained(offer.primary);
     if (scope === 'primary') return { ...offer, primary, keepsReads: true };
-    return { ...offer, primary, coWriter: drained(offer.coWriter), replica: drained(offer.replica) };
+    const { coWriter, replica, currentReplica } = offer;
+    return {
+      ...offer,
+      primary,
+      coWriter: drained(coWriter),
+      replica: drained(replica),
+      ...(currentReplica && { currentReplica: drained(currentReplica) }),
+    };
   }
 
   drainPrimary(): boolean {

@@ -152,6 +152,10 @@ export const SPEC_RULES: RulesByPath = {
       message: 'verify: only topology replication and galera have servers to compare',
     },
     {
+      rule: "self.topology in ['replication', 'galera'] || !has(self.staleReads)",
+      message: 'staleReads: only topology replication and galera have replicas',
+    },
+    {
       rule: "self.topology == 'replication' || !has(self.withoutReplicas)",
       message: 'withoutReplicas: only topology replication has it',
     },

@@ -145,6 +145,7 @@ export function membersOf(app: App): MemberPodSettings | undefined {
       { name: 'HOLDFAST_LEASE_CONFIG_MAP', value: database },
       { name: 'HOLDFAST_TOPOLOGY', value: app.database.topology },
       { name: MEMBERS_VARIABLE, value: JSON.stringify(memberSettings(app)) },
+      ...(app.database.staleReads === true ? [{ name: 'HOLDFAST_STALE_READS', value: 'on' }] : []),
       ...(app.database.writesAlone === true ? [{ name: 'HOLDFAST_WITHOUT_REPLICAS', value: 'write' }] : []),
       ...(isMultiPrimary(app.database) ? [{ name: 'HOLDFAST_WRITERS', value: 'all' }] : []),
       ...(failoverTimeout === undefined

@@ -4,6 +4,7 @@ import { UserError } from '@holdfast/base';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
+  staleReadsVariable,
   accountOf,
   addressVariables,
   DATABASE_PARTS,
@@ -224,6 +225,7 @@ function databaseUrls(app: App, service: Service): EnvVar[] {
   return [
     databaseUrl(app, serviceLogin(app, service)),
     ...(hasReadUrl ? [readUrl(app, service)] : []),
+    ...Object.entries(staleReadsVariable(app, service)).map(([name, value]) => ({ name, value })),
     ...others,
   ];
 }

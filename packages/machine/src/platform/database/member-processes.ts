@@ -32,6 +32,7 @@ export interface ResolvedMembers {
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
+  readonly staleReads?: true;
   readonly isMultiPrimary: boolean;
   readonly isArchived?: boolean;
   readonly startsFenced?: boolean;
@@ -102,6 +103,7 @@ export async function startAgent(
         ...defined({ HOLDFAST_DATABASE_SETTINGS: settingsText(restartSettings(prepared.settings)) }),
         ...defined({ HOLDFAST_DATABASE_VERIFY: prepared.verify, HOLDFAST_UPGRADE_TO: prepared.upgradeTo }),
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
+        ...(prepared.staleReads === true ? { HOLDFAST_STALE_READS: 'on' } : {}),
         ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(prepared.isArchived === true ? { HOLDFAST_BACKUP: 'on' } : {}),
         ...(prepared.startsFenced === true && { HOLDFAST_SITE: 'on' }),
@@ -220,6 +222,7 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
           ...(prepared.isArchived === true ? ['archived'] : []),
           ...(prepared.startsFenced === true ? ['fenced'] : []),
           ...(prepared.verify === undefined ? [] : [prepared.verify]),
+          ...(prepared.staleReads === true ? ['stale-reads'] : []),
         ];
   const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];
   const settings = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);

@@ -192,7 +192,7 @@ async function severalServers(
       members,
       writesAlone: own.writesAlone === true,
       isMultiPrimary: isMultiPrimary(own),
-      ...defined({ failoverTimeout: own.failoverTimeout, verify: own.verify }),
+      ...defined({ failoverTimeout: own.failoverTimeout, verify: own.verify, staleReads: own.staleReads }),
       writePort,
       readPort,
       primaryPort,

@@ -6,6 +6,8 @@ import { connectionUrl, parseConnectionUrl } from '@holdfast/mariadb';
 import { isMigratorUser } from '@holdfast/mariadb/accounts';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
+  allowsStaleReads,
+  staleReadsVariable,
   addressVariables,
   expandTemplate,
   getsDatabaseParts,
@@ -66,6 +68,7 @@ export async function serviceEnvironment(
     ...Object.fromEntries(fromSets),
     // The file may override it.
     ...defined({ DATABASE_READ_URL: readUrl }),
+    ...staleReadsVariable(app, service),
     ...endpoints.otherUrls,
     ...own,
     ROUTER_URL: internalRouterUrl(app, routerPort),
@@ -88,6 +91,7 @@ export async function serviceEnvironment(
     ...baseEnvironment(context),
     ...parts,
     ...significant,
+    ...currentReadUrl(app, endpoints, significant['DATABASE_READ_URL']),
     ...proxied,
     ...layout,
     ...stopVariable(service),
@@ -99,6 +103,16 @@ export async function serviceEnvironment(
     replacesUrl(service, name),
   );
   return { significant, all: withTemplates(service, Object.fromEntries([...given, ...replacing])) };
+}
+
+/** Returns the URL for reads without the SQL proxy, unless the file has replaced it. It is not significant either. */
+function currentReadUrl(
+  app: App,
+  { databaseUrl, readUrl }: Endpoints,
+  given: string | undefined,
+): Record<string, string> {
+  const isHoldfasts = readUrl !== undefined && given === readUrl;
+  return isHoldfasts && !allowsStaleReads(app) ? defined({ DATABASE_READ_URL: databaseUrl }) : {};
 }
 
 /** The URLs that lead through the SQL proxy. They are not significant, so an instance that lacks them is not replaced for that. */

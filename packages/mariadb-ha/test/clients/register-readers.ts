@@ -1,0 +1,83 @@
+/** Raises a number through one address, and checks what readers at others see of it. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
+import { connectionOptions } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
+
+export const REGISTER =
+  'CREATE TABLE IF NOT EXISTS register (id INT PRIMARY KEY, n BIGINT) SELECT 1 AS id, 0 AS n';
+const READ = 'SELECT n, @@read_only + 0 AS isReplica FROM register';
+const READERS_PER_ADDRESS = 8;
+/** The pause after an error, in ms. */
+const PAUSE = 20;
+
+export class RegisterReaders implements AsyncDisposable {
+  readonly counts = { reads: 0, onReplicas: 0, stale: 0, backward: 0, failed: 0 };
+  readonly #pools: Pool[] = [];
+  readonly #running: Promise<void>[];
+  #acknowledged = 0;
+  #isOver = false;
+
+  constructor(writes: string, reads: readonly string[]) {
+    const readers = reads.flatMap((url) =>
+      Array.from({ length: READERS_PER_ADDRESS }, () => this.#pool(url)),
+    );
+    this.#running = [
+      this.#write(this.#pool(writes)),
+      ...readers.map((pool, n) => this.#read(pool, n % 2 === 0)),
+    ];
+  }
+
+  /** Resolves after this many more reads on replicas, or on any server. */
+  async goOn(more: number, kind: 'onReplicas' | 'reads' = 'onReplicas'): Promise<void> {
+    const goal = this.counts[kind] + more;
+    const written = this.#acknowledged;
+    await until(
+      () => `the reads and writes go on: ${JSON.stringify(this.counts)}`,
+      () => this.counts[kind] >= goal && this.#acknowledged > written,
+    );
+  }
+
+  #pool(url: string): Pool {
+    const pool = createPool({ ...connectionOptions(url), connectionLimit: 1 });
+    this.#pools.push(pool);
+    return pool;
+  }
+
+  async #write(pool: Pool): Promise<void> {
+    while (!this.#isOver)
+      try {
+        const [result] = await pool.query('UPDATE register SET n = LAST_INSERT_ID(n + 1)');
+        this.#acknowledged = Number((result as { insertId: number }).insertId);
+      } catch {
+        await delay(PAUSE);
+      }
+  }
+
+  async #read(pool: Pool, isPrepared: boolean): Promise<void> {
+    const { counts } = this;
+    let seen = 0;
+    while (!this.#isOver)
+      try {
+        const least = this.#acknowledged;
+        const [[row]] = await (isPrepared
+          ? pool.execute<RowDataPacket[]>(READ)
+          : pool.query<RowDataPacket[]>(READ));
+        const n = Number(row?.['n']);
+        counts.reads += 1;
+        if (row?.['isReplica'] === 1) counts.onReplicas += 1;
+        if (n < least) counts.stale += 1;
+        if (n < seen) counts.backward += 1;
+        seen = n;
+      } catch {
+        counts.failed += 1;
+        await delay(PAUSE);
+      }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isOver = true;
+    await Promise.all(this.#running);
+    await Promise.all(this.#pools.splice(0).map((pool) => pool.end()));
+  }
+}

@@ -1,0 +1,185 @@
+/** A read at the SQL proxy's read address sees every write that was acknowledged before it, on whichever server it runs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { connectionOptions } from '@holdfast/mariadb';
+import { until } from '@holdfast/testing/command';
+import { soak } from '@holdfast/testing/soak';
+import { asMigrator, begin, changed, endAgent } from './by-topology.ts';
+import { REGISTER, RegisterReaders } from './clients/register-readers.ts';
+import { SqlProxyAddress } from './clients/sql-proxy-address.ts';
+import { connected } from './connected.ts';
+import { ReplicatedDatabase } from './replicated.ts';
+
+async function start(database: ReplicatedDatabase): Promise<void> {
+  await begin(database);
+  await asMigrator(database, async (migrator) => void (await migrator.query(REGISTER)));
+  await database.complete();
+}
+
+async function valueOf(connection: Connection, sql: string): Promise<unknown> {
+  const [[row]] = await connection.query<RowDataPacket[]>(sql);
+  return Object.values(row ?? {})[0];
+}
+
+async function connect(url: string): Promise<Connection & Disposable> {
+  const connection = await createConnection(connectionOptions(url));
+  connection.on('error', () => undefined);
+  return Object.assign(connection, { [Symbol.dispose]: () => connection.destroy() });
+}
+
+function untilOnReplica(reader: Connection): Promise<void> {
+  return until(
+    'the reader is on a replica',
+    async () => (await valueOf(reader, 'SELECT @@read_only + 0')) === 1,
+  );
+}
+
+/** Begins a transaction on a replica, and returns what it reads. A busy host may send the reader to the primary for a moment. */
+async function beginOnReplica(reader: Connection, isolation: string): Promise<number> {
+  await reader.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${isolation}`);
+  await until('a transaction has begun on a replica', async () => {
+    await reader.query('ROLLBACK');
+    await reader.query('BEGIN');
+    return (await valueOf(reader, 'SELECT @@read_only + 0 FROM register')) === 1;
+  });
+  return Number(await valueOf(reader, 'SELECT n FROM register'));
+}
+
+/** Keeps a replica from applying changes of the register. It still receives and acknowledges them. */
+async function holdUp(database: ReplicatedDatabase, id: string): Promise<Disposable> {
+  const admin = await connected(database, id, 'holdfast');
+  await admin.query('BEGIN');
+  await admin.query('SELECT n FROM register LOCK IN SHARE MODE');
+  return { [Symbol.dispose]: () => admin.destroy() };
+}
+
+async function switchOver(database: ReplicatedDatabase): Promise<void> {
+  const { standby, epoch } = await database.healthy();
+  await database.want(standby?.id ?? '');
+  await database.changed(epoch);
+  await database.complete();
+}
+
+test('with replication, reads are current', async (t) => {
+  await using database = await ReplicatedDatabase.create(2);
+  await start(database);
+  using proxy = await SqlProxyAddress.open(database);
+  using writer = await connect(proxy.url);
+  const raise = async (): Promise<unknown> => {
+    await writer.query('UPDATE register SET n = n + 1');
+    return valueOf(writer, 'SELECT n FROM register');
+  };
+  const replica = async (): Promise<string> => (await database.healthy()).standby?.id ?? '';
+
+  await t.test('a reader leaves a replica that is behind with its session, and comes back', async () => {
+    using reader = await connect(proxy.readUrl);
+    await untilOnReplica(reader);
+    await reader.query("SET @own = 'kept'");
+    {
+      using _ = await holdUp(database, await replica());
+      const n = await raise();
+      assert.equal(
+        await valueOf(reader, 'SELECT CONCAT_WS(" ", n, @@read_only + 0, @own) FROM register'),
+        `${n} 0 kept`,
+      );
+    }
+    await untilOnReplica(reader);
+  });
+
+  await t.test('a transaction with a snapshot goes on beside a schema change that waits for it', async () => {
+    using reader = await connect(proxy.readUrl);
+    const before = await beginOnReplica(reader, 'REPEATABLE READ');
+    await raise();
+    await asMigrator(
+      database,
+      async (migrator) => void (await migrator.query('ALTER TABLE register ADD a INT')),
+    );
+    assert.equal(await valueOf(reader, 'SELECT n FROM register'), before);
+    await reader.query('COMMIT');
+    assert.equal(await valueOf(reader, 'SELECT n + IFNULL(a, 0) FROM register'), before + 1);
+  });
+
+  await t.test('a transaction without one sees each write, or is rolled back', async () => {
+    using reader = await connect(proxy.readUrl);
+    await beginOnReplica(reader, 'READ COMMITTED');
+    assert.equal(await raise(), await valueOf(reader, 'SELECT n FROM register'));
+    using _ = await holdUp(database, await replica());
+    const n = await raise();
+    await assert.rejects(reader.query('SELECT n FROM register'), { errno: 1213 });
+    assert.equal(await valueOf(reader, 'SELECT n FROM register'), n);
+  });
+
+  await t.test('under load at another proxy, through a switchover', async () => {
+    using other = await SqlProxyAddress.open(database);
+    await using readers = new RegisterReaders(proxy.url, [other.readUrl]);
+    await readers.goOn(500);
+    await switchOver(database);
+    await readers.goOn(500);
+    assert.deepEqual([readers.counts.stale, readers.counts.failed], [0, 0]);
+  });
+});
+
+test('with staleReads there is no barrier, and the checker notices', async () => {
+  await using database = await ReplicatedDatabase.create(2, { env: { HOLDFAST_STALE_READS: 'on' } });
+  await start(database);
+  using proxy = await SqlProxyAddress.open(database);
+  await using readers = new RegisterReaders(proxy.url, [proxy.readUrl]);
+  await until('a read is stale', () => readers.counts.stale > 0);
+});
+
+/** Each step is followed by this many reads on replicas. */
+const READS_PER_STEP = 80_000;
+const BATCH = 5_000;
+
+soak(
+  'no read is stale at three proxies, through switchovers, kills, lag and changes of topology',
+  async (t) => {
+    await using database = await ReplicatedDatabase.create();
+    await start(database);
+    database.keepStarting();
+    using first = await SqlProxyAddress.open(database);
+    using second = await SqlProxyAddress.open(database);
+    using third = await SqlProxyAddress.open(database);
+    await using readers = new RegisterReaders(first.url, [first.readUrl, second.readUrl, third.readUrl]);
+    const kill = async (role: 'primary' | 'standby'): Promise<void> => {
+      const { primary, standby, epoch } = await database.healthy();
+      database.killServer((role === 'primary' ? primary : standby?.id) ?? '');
+      if (role === 'primary') await database.changed(epoch);
+      await readers.goOn(BATCH, 'reads');
+    };
+    const lag = async (): Promise<void> => {
+      const { primary } = await database.healthy();
+      using held = new DisposableStack();
+      for (const { id } of database.members.filter((member) => member.id !== primary)) {
+        held.use(await holdUp(database, id));
+        await readers.goOn(BATCH, 'reads');
+      }
+    };
+    const become = async (topology: 'galera' | 'replication'): Promise<void> => {
+      database.topology = topology;
+      for (const { id } of database.members) {
+        await database.complete();
+        await endAgent(database, id, 'SIGTERM');
+      }
+      await changed(database, topology);
+    };
+    const common = {
+      switchover: () => switchOver(database),
+      'killed replica': () => kill('standby'),
+      'killed primary': () => kill('primary'),
+    };
+    const steps = [
+      ...Object.entries({ start: () => database.complete(), lag, ...common }),
+      ...Object.entries({ galera: () => become('galera'), ...common }),
+      ...Object.entries({ replication: () => become('replication'), lag, ...common }),
+    ];
+    for (const [name, step] of steps) {
+      await step();
+      await database.complete();
+      for (let done = 0; done < READS_PER_STEP; done += BATCH) await readers.goOn(BATCH);
+      t.diagnostic(`${name}: ${JSON.stringify(readers.counts)}`);
+      assert.equal(readers.counts.stale, 0, name);
+    }
+  },
+);
