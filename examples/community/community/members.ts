@@ -1,7 +1,6 @@
 /** The community service's queries on the members table. */
 import type { Pool } from 'mysql2/promise';
 import { withConnection } from '../shared/database.ts';
-import { readOwnWrites, type Pools } from '../shared/replicas.ts';
 
 export interface Member {
   readonly email: string;
@@ -9,8 +8,8 @@ export interface Member {
 }
 
 /** Returns the first hundred members, oldest first, including one who has only just registered. */
-export function listMembers(pools: Pools): Promise<Member[]> {
-  return readOwnWrites(pools, (sql) =>
+export function listMembers(pool: Pool): Promise<Member[]> {
+  return withConnection(pool, (sql) =>
     sql<Member[]>('SELECT email, name FROM members ORDER BY id LIMIT 100'),
   );
 }

@@ -19,7 +19,7 @@ export interface Community {
 export function addCommunityRoutes(app: Hono, { instance, tokenKey, pool, replicas }: Community): void {
   app.get('/members', async (c) => {
     callerOf(c.req.header('authorization'), tokenKey);
-    return c.json({ instance, members: await listMembers({ primary: pool, replicas }) }, 200, NO_STORE);
+    return c.json({ instance, members: await listMembers(replicas ?? pool) }, 200, NO_STORE);
   });
 
   app.get('/balance', async (c) => {

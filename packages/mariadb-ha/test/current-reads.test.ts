@@ -11,9 +11,15 @@ import { SqlProxyAddress } from './clients/sql-proxy-address.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 
+function migrate(database: ReplicatedDatabase, sql: string): Promise<void> {
+  return asMigrator(database, async (migrator) => {
+    await migrator.query(sql);
+  });
+}
+
 async function start(database: ReplicatedDatabase): Promise<void> {
   await begin(database);
-  await asMigrator(database, async (migrator) => void (await migrator.query(REGISTER)));
+  await migrate(database, REGISTER);
   await database.complete();
 }
 
@@ -81,7 +87,7 @@ test('with replication, reads are current', async (t) => {
       const n = await raise();
       assert.equal(
         await valueOf(reader, 'SELECT CONCAT_WS(" ", n, @@read_only + 0, @own) FROM register'),
-        `${n} 0 kept`,
+        `${String(n)} 0 kept`,
       );
     }
     await untilOnReplica(reader);
@@ -91,10 +97,7 @@ test('with replication, reads are current', async (t) => {
     using reader = await connect(proxy.readUrl);
     const before = await beginOnReplica(reader, 'REPEATABLE READ');
     await raise();
-    await asMigrator(
-      database,
-      async (migrator) => void (await migrator.query('ALTER TABLE register ADD a INT')),
-    );
+    await migrate(database, 'ALTER TABLE register ADD a INT');
     assert.equal(await valueOf(reader, 'SELECT n FROM register'), before);
     await reader.query('COMMIT');
     assert.equal(await valueOf(reader, 'SELECT n + IFNULL(a, 0) FROM register'), before + 1);

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '@holdfast/mariadb';
-import { openPool } from '../../../examples/community/shared/database.ts';
-import { readOwnWrites } from '../../../examples/community/shared/replicas.ts';
 
 export interface Addresses {
   readonly writes: string;
@@ -50,7 +48,6 @@ export async function assertOrderAndTime(
       rows,
       'a stored time is the same everywhere',
     );
-    await assertExampleReads(addresses, writer, topology !== 'single');
   } finally {
     writer.destroy();
     reader.destroy();
@@ -74,29 +71,7 @@ async function assertSameOrder(writer: Connection, reader: Connection): Promise<
   await written;
 }
 
-/** The example's helper sees each write at once, and reads from a replica if there is one. */
-async function assertExampleReads(
-  { writes, reads }: Addresses,
-  writer: Connection,
-  hasReplicas: boolean,
-): Promise<void> {
-  const pools = { primary: openPool(writes), replicas: hasReplicas ? openPool(reads) : undefined };
-  const question = 'SELECT MAX(n) AS last, @@read_only AS isReplica FROM one_after_the_other';
-  const servers = new Set<boolean>();
-  try {
-    for (let n = ROWS + 1; n <= ROWS + 20; n += 1) {
-      await writer.query('INSERT INTO one_after_the_other VALUES (?)', [n]);
-      const [row] = await readOwnWrites(pools, (sql) => sql<RowDataPacket[]>(question));
-      assert.equal(row?.['last'], n);
-      servers.add(row?.['isReplica'] === 1);
-    }
-    assert.equal(servers.has(true), hasReplicas);
-  } finally {
-    await Promise.all([pools.primary.end(), pools.replicas?.end()]);
-  }
-}
-
-/** Waits as docs/guides/database.md tells applications to. */
+/** The address of `database url --read` has no read barrier. */
 async function waitAsReplica(writer: Connection, reader: Connection): Promise<void> {
   const [written] = await rowsOf(writer, 'SELECT @@last_gtid AS position');
   const [waited] = await rowsOf(reader, 'SELECT MASTER_GTID_WAIT(?, 20) AS result', [written?.['position']]);

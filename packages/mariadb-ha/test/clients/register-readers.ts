@@ -1,6 +1,6 @@
 /** Raises a number through one address, and checks what readers at others see of it. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
+import { createPool, type Pool, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '@holdfast/mariadb';
 import { until } from '@holdfast/testing/command';
 
@@ -47,8 +47,8 @@ export class RegisterReaders implements AsyncDisposable {
   async #write(pool: Pool): Promise<void> {
     while (!this.#isOver)
       try {
-        const [result] = await pool.query('UPDATE register SET n = LAST_INSERT_ID(n + 1)');
-        this.#acknowledged = Number((result as { insertId: number }).insertId);
+        const [result] = await pool.query<ResultSetHeader>('UPDATE register SET n = LAST_INSERT_ID(n + 1)');
+        this.#acknowledged = result.insertId;
       } catch {
         await delay(PAUSE);
       }

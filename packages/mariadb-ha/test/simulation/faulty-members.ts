@@ -1,7 +1,7 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
 import { Routes } from '@holdfast/sql-proxy';
 import { UpdateFeed } from '@holdfast/sql-proxy/agent';
-import type { RoutingUpdate } from '@holdfast/sql-proxy/testing';
+import { ReadBarrier, type RoutingUpdate } from '@holdfast/sql-proxy/testing';
 import { ProxyRoutes } from '../../src/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../src/cluster/lease-keeper.ts';
 import type { LeaseChange } from '../../src/cluster/lease.ts';
@@ -47,6 +47,11 @@ interface Faulty {
 }
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
+  'an SQL proxy that reads from a replica without the barrier': {
+    seed: 1,
+    finding: /did not show write/,
+    makeFaulty: replacing(ReadBarrier.prototype, 'pass', { value: () => Promise.resolve(true) }),
+  },
   'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
     seed: 1,
     scenario: 'Galera power cuts',

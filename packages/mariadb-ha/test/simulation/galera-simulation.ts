@@ -38,7 +38,12 @@ export async function simulateGalera(seed: number, cuts: number, writeDelay = 0)
   };
   keepStarting();
   const proxy = new SimulatedSqlProxy(about);
-  for (const role of ['primary', 'writes'] as const) proxy.connect(role, () => STATEMENT * random.next(), () => (_, done) => done());
+  for (const role of ['primary', 'writes'] as const)
+    proxy.connect(
+      role,
+      () => STATEMENT * random.next(),
+      () => (_, done) => done(),
+    );
   const wrong = (await cutWithIntactVolumes(about, cuts)) ?? (await cutWithOlderVolume(about));
   return {
     wrong: [...cluster.wrong, ...proxy.wrong, ...(wrong === undefined ? [] : [wrong])],

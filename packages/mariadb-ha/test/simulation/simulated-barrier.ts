@@ -3,7 +3,6 @@ import { includesPosition, type BarrierServers, type Route } from '@holdfast/sql
 import type { SimulatedProcess, VirtualTime } from '@holdfast/testing/virtual-time';
 import { positionOf } from './simulated-data.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
-import type { SqlServer } from './simulated-sql-proxy.ts';
 
 /** All values are in ms. */
 const TIMING = { latency: 1, poll: 20, wait: 1_000, timeout: 10_000 } as const;
@@ -11,10 +10,10 @@ const TIMING = { latency: 1, poll: 20, wait: 1_000, timeout: 10_000 } as const;
 export class SimulatedBarrierServers implements BarrierServers {
   readonly #time: VirtualTime;
   readonly #proxy: SimulatedProcess;
-  readonly #serverAt: (route: Route) => SqlServer | undefined;
+  readonly #serverAt: (route: Route) => object | undefined;
   readonly #open = new Map<() => void, Route>();
 
-  constructor(time: VirtualTime, proxy: SimulatedProcess, serverAt: (route: Route) => SqlServer | undefined) {
+  constructor(time: VirtualTime, proxy: SimulatedProcess, serverAt: (route: Route) => object | undefined) {
     this.#time = time;
     this.#proxy = proxy;
     this.#serverAt = serverAt;

@@ -53,7 +53,7 @@ function addressesOf({ containers: [container] }: PodSpec): string[] {
 }
 
 const PROXIED = ['127.0.0.1:23306', '127.0.0.1:23308', '127.0.0.1:23306'];
-const DIRECT = ['shop-database:3306', 'shop-database:3308', 'shop-database:3306'];
+const DIRECT = ['shop-database:3306', 'shop-database:3306', 'shop-database:3306'];
 
 test('instances, workers, jobs and migration commands reach the database through a native sidecar with their account', () => {
   const pods = [
@@ -106,6 +106,17 @@ test('the host and the port stay direct for a service that could not reach the p
 test("a service's own DATABASE_READ_URL stays", () => {
   const env = { DATABASE_READ_URL: { value: 'mysql://reports:1/shop' } };
   assert.equal(addressesOf(podOf('Deployment', { env }))[1], 'reports:1');
+});
+
+test('without the proxy, reads lead to the replicas only with staleReads, which replaces only such pods', () => {
+  const stale = { staleReads: true };
+  const direct = { databaseProxy: false };
+  const [container] = podOf('Deployment', direct, stale).containers;
+  const { DATABASE_READ_URL = '' } = environmentOf(container, appWith(direct, stale));
+  assert.equal(new URL(DATABASE_READ_URL).host, 'shop-database:3308');
+  const hashOf = (web: object, database: object) => revisionHashes(appWith(web, database), surroundings());
+  assert.notDeepEqual(hashOf(direct, stale), hashOf(direct, {}));
+  assert.deepEqual(hashOf({}, stale), hashOf({}, {}));
 });
 
 test('primaryWait reaches the sidecar, restarts only services with the proxy, and repeats no migration command', () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { UserError } from '@holdfast/base';
 import type { App } from '@holdfast/spec';
-import { parseApp } from '@holdfast/spec/parse';
+import { appFromData, parseApp } from '@holdfast/spec/parse';
 import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { serviceEnvironment } from './service-environment.ts';
 import { stateFolder } from '../state/state-folder.ts';
@@ -103,4 +103,36 @@ test('the parts of the database URL give way to env, and stay unset for a servic
   };
   assert.deepEqual(await variablesWith(''), { ...always, ...parts });
   assert.deepEqual(await variablesWith(', databaseVariables: url'), always);
+});
+
+test('without the SQL proxy, reads lead to the replicas only with staleReads, which replaces only such instances', async (t) => {
+  const context = await surroundings(t);
+  const endpoints = {
+    routerPort: 80,
+    databaseUrl: 'mysql://ann:secret@127.0.0.1:1/shop',
+    readUrl: 'mysql://ann:secret@127.0.0.1:2/shop',
+    sqlProxy: { writes: 3, reads: 4, primary: 5 },
+    ledgerUrls: undefined,
+  };
+  const seen = async (databaseProxy: boolean, staleReads: boolean) => {
+    const app = appFromData({
+      name: 'shop',
+      services: { web: { command: 'serve', databaseProxy } },
+      database: { topology: 'replication', staleReads },
+    });
+    const { all, significant } = await serviceEnvironment(
+      app,
+      app.services[0] ?? assert.fail(),
+      endpoints,
+      context,
+    );
+    return { port: new URL(all['DATABASE_READ_URL'] ?? '').port, significant };
+  };
+  const direct = await seen(false, false);
+  const staleDirect = await seen(false, true);
+  const proxied = await seen(true, false);
+  const staleProxied = await seen(true, true);
+  assert.deepEqual([direct.port, staleDirect.port, proxied.port, staleProxied.port], ['1', '2', '4', '4']);
+  assert.notDeepEqual(staleDirect.significant, direct.significant);
+  assert.deepEqual(staleProxied.significant, proxied.significant);
 });
