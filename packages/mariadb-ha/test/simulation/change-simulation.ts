@@ -81,7 +81,7 @@ class ChangeSimulation {
         this.#clients.noteAcknowledged(server);
         this.#checkWrite(server.data.log);
       },
-      onRestored: (last) => (this.#clients.latest = last),
+      onRestored: (last) => this.#clients.noteRestore(last),
       say: this.#say,
     };
     for (const number of [1, 2, 3])

@@ -48,7 +48,7 @@ interface Faulty {
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'an SQL proxy that reads from a replica without the barrier': {
-    seed: 1,
+    seed: 4,
     finding: /did not show write/,
     makeFaulty: replacing(ReadBarrier.prototype, 'pass', { value: () => Promise.resolve(true) }),
   },

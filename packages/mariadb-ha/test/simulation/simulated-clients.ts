@@ -43,6 +43,7 @@ export class SimulatedClients {
   latest: Transaction | undefined;
   #opening = 0;
   #connections = 0;
+  #restores = 0;
 
   constructor(context: ClientsContext) {
     const { time, random, agents, isQuiet } = context;
@@ -107,6 +108,11 @@ export class SimulatedClients {
     server.write((this.#connections += 1), end, (sequence) => (made = { sequence, server: server.number }));
   };
 
+  noteRestore(last: Transaction | undefined): void {
+    this.latest = last;
+    this.#restores += 1;
+  }
+
   note(made: Transaction): void {
     this.acknowledged += 1;
     if (made.sequence > (this.latest?.sequence ?? 0)) this.latest = made;
@@ -131,8 +137,11 @@ export class SimulatedClients {
       role,
       () => this.#pause(pause),
       () => {
-        const { latest } = this;
+        const before = this.latest;
+        const restores = this.#restores;
         return (server, done) => {
+          // A restore takes back writes that were acknowledged while the statement waited.
+          const latest = restores === this.#restores ? before : this.latest;
           if (!(server instanceof SimulatedMariadb)) return done();
           this.#time.after(1, () => act(server, done, latest), server.process);
         };
