@@ -40,6 +40,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { queryStatistics, sqlProxy, sqlProxyBeside } from './sql-proxy.ts';
+import { reads } from './reads.ts';
 import { databases } from './databases.ts';
 import { tables } from './tables.ts';
 import { up } from './up.ts';
@@ -64,6 +65,7 @@ const benches: Readonly<Record<string, Bench>> = {
   handoff,
   size,
   databases,
+  reads,
   tables,
   operations,
   'first-use': firstUse,

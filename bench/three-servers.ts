@@ -64,6 +64,13 @@ database: { topology: ${topology}, instances: 3, memory: 256Mi }
   };
 }
 
+/** Starts a single stock server, and returns its administrator's URL. */
+export async function stockServer(resources: AsyncDisposableStack): Promise<string> {
+  const server = await startMariadb(testAccounts, DURABLE);
+  resources.defer(() => server.close());
+  return server.url();
+}
+
 export function stockReplication(): StartServers {
   return async (resources) => {
     const urls: string[] = [];

@@ -60,10 +60,17 @@ async function holdUp(database: ReplicatedDatabase, id: string): Promise<Disposa
   return { [Symbol.dispose]: () => admin.destroy() };
 }
 
+/** A switchover is refused while a busy host holds up the standby, so it is requested until it has happened. */
 async function switchOver(database: ReplicatedDatabase): Promise<void> {
-  const { standby, epoch } = await database.healthy();
-  await database.want(standby?.id ?? '');
-  await database.changed(epoch);
+  const { epoch } = await database.healthy();
+  await until(
+    () => `the primary has changed: ${database.logs()}`,
+    async () => {
+      const lease = await database.healthy();
+      if (lease.epoch === epoch && lease.wanted === null) await database.want(lease.standby?.id ?? '');
+      return lease.epoch > epoch;
+    },
+  );
   await database.complete();
 }
 
@@ -123,13 +130,19 @@ test('with replication, reads are current', async (t) => {
   });
 });
 
-test('with staleReads there is no barrier, and the checker notices', async () => {
-  await using database = await ReplicatedDatabase.create(2, { env: { HOLDFAST_STALE_READS: 'on' } });
+async function findsStaleRead(isGalera: boolean): Promise<void> {
+  await using database = await ReplicatedDatabase.create(isGalera ? 3 : 2, {
+    isGalera,
+    env: { HOLDFAST_STALE_READS: 'on' },
+  });
   await start(database);
   using proxy = await SqlProxyAddress.open(database);
   await using readers = new RegisterReaders(proxy.url, [proxy.readUrl]);
   await until('a read is stale', () => readers.counts.stale > 0);
-});
+}
+
+test('with staleReads there is no barrier, and the checker notices', () => findsStaleRead(false));
+soak('it notices on Galera too', () => findsStaleRead(true));
 
 /** Each step is followed by this many reads on replicas. */
 const READS_PER_STEP = 80_000;
