@@ -1120,7 +1120,7 @@ spec:
                       description: Whether one Galera server takes all writes (the default), or every server accepts them.
                     staleReads:
                       type: boolean
-                      description: Whether reads at `DATABASE_READ_URL` may miss recent writes instead of waiting for them. By default they may not.
+                      description: Whether reads at `DATABASE_READ_URL` may miss recent writes, which by default they wait for.
                     failoverTimeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$

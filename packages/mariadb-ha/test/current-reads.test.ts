@@ -132,7 +132,7 @@ test('with replication, reads are current', async (t) => {
 
 async function findsStaleRead(isGalera: boolean): Promise<void> {
   await using database = await ReplicatedDatabase.create(isGalera ? 3 : 2, {
-    isGalera,
+    ...(isGalera && { isGalera }),
     env: { HOLDFAST_STALE_READS: 'on' },
   });
   await start(database);

@@ -130,9 +130,7 @@ export const database = group('topology and more', {
   staleReads: z
     .boolean({ error: 'true or false' })
     .optional()
-    .describe(
-      'Whether reads at `DATABASE_READ_URL` may miss recent writes instead of waiting for them. By default they may not.',
-    ),
+    .describe('Whether reads at `DATABASE_READ_URL` may miss recent writes, which by default they wait for.'),
   failoverTimeout: durationWithin('1s', '60s', '2s')
     .optional()
     .describe('How long the primary may be unresponsive before a failover, by default 2s.'),
