@@ -13,6 +13,6 @@ export async function cachedProgram(name: string): Promise<string> {
 
 export async function fetchPrograms(names: readonly string[]): Promise<void> {
   // Each may have to be built from its source.
-  const timeoutMs = names.length * TIMEOUT_MS;
+  const timeoutMs = Math.max(1, names.length) * TIMEOUT_MS;
   await runScript(join(clusterFolder, 'programs'), names, { env: process.env, timeoutMs });
 }
