@@ -113,7 +113,8 @@ export class Browsers extends LoadLoop {
     this.requests += 1;
     const response = await fetch(url, {
       redirect: 'manual',
-      headers: { cookie: [...jar.values()].join('; ') },
+      // Keycloak replaces a file of its gzip cache in two steps, so simultaneous first requests for it can get a 404 of Keycloak's own.
+      headers: { cookie: [...jar.values()].join('; '), 'accept-encoding': 'identity' },
       ...(form && { method: 'POST', body: new URLSearchParams(form) }),
     });
     for (const line of response.headers.getSetCookie()) {
