@@ -145,7 +145,7 @@ test('with staleReads there is no barrier, and the checker notices', () => finds
 soak('it notices on Galera too', () => findsStaleRead(true));
 
 /** Each step is followed by this many reads on replicas. */
-const READS_PER_STEP = 80_000;
+const READS_PER_STEP = Number(process.env['HOLDFAST_READS'] ?? 80_000);
 const BATCH = 5_000;
 
 soak(
