@@ -20,6 +20,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'e2e/machine/backup/volumes.soak.ts': ['backup.snapshots'],
   'packages/mariadb-ha/test/without-replicas.soak.ts': ['database.withoutReplicas'],
   'e2e/machine/operations/external-replicas.soak.ts': ['database.url', 'database.replicas'],
+  'packages/mariadb-ha/test/current-reads.test.ts': ['database.staleReads'],
   'e2e/machine/operations/mariadb-upgrade.soak.ts': ['database.upgradeTo'],
   'packages/router/test/load-balancer.test.ts': ['router.trustedHeaders'],
   'packages/kubernetes/test/api-server/controller.test.ts': ['paused'],
