@@ -1,4 +1,4 @@
-/** Measures what replicas add for an application that sends its reads to DATABASE_READ_URL. Each server has the same CPU quota. */
+/** Measures what replicas add for an application that mostly reads. Each server has the same CPU quota. */
 import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
@@ -10,9 +10,11 @@ import { limitCpu } from './cpu-quota.ts';
 import { median, spread } from './measurement.ts';
 import { runSql, stockServer } from './three-servers.ts';
 
-const TURNS = 5;
+/** The variables allow a quick trial run. */
+const TURNS = Number(process.env['READS_TURNS'] ?? 5);
+const SERVERS = process.env['READS_SERVERS']?.split(',').map(Number) ?? [3, 5];
 const SECONDS = 5;
-const CLIENTS = 32;
+const CLIENTS = 64;
 const CORES = 0.2;
 const ROWS = 50_000;
 /** In percent. The rest are point reads. */
@@ -26,7 +28,7 @@ interface Side {
 }
 
 export const reads: Bench = {
-  title: `95 % reads at DATABASE_READ_URL, beside one stock server, each server with ${CORES} cores`,
+  title: `95 % reads on several servers, beside one stock server, each server with ${CORES} cores`,
   async run(progress) {
     await using resources = new AsyncDisposableStack();
     const url = await stockServer(resources);
@@ -34,8 +36,14 @@ export const reads: Bench = {
     await limit(resources, [url]);
     const stock = { side: { writes: url, reads: url }, times: [] as number[] };
     const own = [];
-    for (const [name, keys] of Object.entries({ current: '', stale: ', staleReads: true' }))
-      own.push({ name, side: await threeServers(resources, keys), times: [] as number[] });
+    for (const servers of SERVERS)
+      for (const [name, side] of Object.entries(await replicated(resources, servers)))
+        own.push({
+          name: `${servers}-servers.${name}`,
+          side,
+          goal: servers === 3 ? 2 : 3,
+          times: [] as number[],
+        });
     for (let turn = 0; turn <= TURNS; turn += 1) {
       for (const { side, times } of [stock, ...own]) {
         const microseconds = await timePerStatement(side);
@@ -44,34 +52,35 @@ export const reads: Bench = {
       }
       progress(`turn ${turn} of ${TURNS}`);
     }
-    return own.map(({ name, times }) => ({
-      name: `reads.three-servers.${name}`,
+    return own.map(({ name, times, goal }) => ({
+      name: `reads.${name}`,
       value: median(times),
       unit: 'µs',
       peer: median(stock.times),
-      goal: median(stock.times) / 2,
+      goal: median(stock.times) / goal,
       about: `${spread(times)} turns of ${SECONDS} s; one stock server ${spread(stock.times)}`,
     }));
   },
 };
 
-async function threeServers(resources: AsyncDisposableStack, keys: string): Promise<Side> {
+/** Returns the ways to read: with `spreadReads` at DATABASE_URL, and at DATABASE_READ_URL. */
+async function replicated(resources: AsyncDisposableStack, servers: number): Promise<Record<string, Side>> {
   const app = resources.use(
     await AppFolder.create(`name: shop
 services:
-  web: { run: "${services.counter}", instances: { min: 1 }, changesSchema: true }
+  web: { run: "${services.counter}", instances: { min: 1 }, spreadReads: true }
 router: { port: 0 }
-database: { topology: replication, memory: 256Mi${keys} }
+database: { topology: replication, instances: ${servers}, memory: 256Mi }
 `),
   );
   await app.must('up', '--detach');
   await untilRedundant(app);
   const { stdout } = await app.must('run', 'web', '--', 'printenv', 'DATABASE_URL', 'DATABASE_READ_URL');
   const [writes = '', readUrl = ''] = stdout.trim().split('\n');
-  await runSql(writes, TABLE);
+  await runSql((await app.must('database', 'url', '--login', 'migrator')).stdout.trim(), TABLE);
   await untilAll(app, 'SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = "item"', '1');
   await limit(resources, await adminUrls(app));
-  return { writes, reads: readUrl };
+  return { spread: { writes, reads: writes }, 'read-url': { writes, reads: readUrl } };
 }
 
 async function limit(resources: AsyncDisposableStack, urls: readonly string[]): Promise<void> {
@@ -84,9 +93,10 @@ async function limit(resources: AsyncDisposableStack, urls: readonly string[]): 
 /** Returns the elapsed time divided by the number of statements, in µs. */
 async function timePerStatement(side: Side): Promise<number> {
   const clients = await Promise.all(
-    Array.from({ length: CLIENTS }, () =>
-      Promise.all([createConnection(side.writes), createConnection(side.reads)]),
-    ),
+    Array.from({ length: CLIENTS }, async () => {
+      const writer = await createConnection(side.writes);
+      return [writer, side.reads === side.writes ? writer : await createConnection(side.reads)] as const;
+    }),
   );
   const began = performance.now();
   let statements = 0;
@@ -96,7 +106,7 @@ async function timePerStatement(side: Side): Promise<number> {
     }),
   );
   const elapsed = performance.now() - began;
-  await Promise.all(clients.flat().map((connection) => connection.end()));
+  await Promise.all([...new Set(clients.flat())].map((connection) => connection.end()));
   return (1_000 * elapsed) / statements;
 }
 

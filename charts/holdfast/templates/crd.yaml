@@ -528,6 +528,9 @@ spec:
                       databaseProxy:
                         type: boolean
                         description: With false, the service gets no SQL proxy, and a change of the primary closes its connections.
+                      spreadReads:
+                        type: boolean
+                        description: Whether replicas answer its plain reads at DATABASE_URL, with no stale answer.
                       ledgerAccess:
                         type: string
                         enum:

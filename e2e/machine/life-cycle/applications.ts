@@ -286,6 +286,7 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     databaseVariables: 'url',
     ...(hasAudit(application) && { databases: ['payments', 'audit'] }),
     ...(hasCache(application) && { dependsOn: ['cache'] }),
+    ...(migrations === 'files' && !upgrade && { spreadReads: true }),
     ...(migrations === 'command' && volume && { changesSchema: true }),
     ...(platform && { ...PLACEMENT, serviceAccount: 'default', port: 8000 }),
     resources: { cpu: '50m', memory: '128Mi' },

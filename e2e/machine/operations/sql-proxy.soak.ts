@@ -12,7 +12,7 @@ import { query, succeeds, urlOf } from './database.ts';
 const file = (database: string): string => `name: shop
 router: { port: 0 }
 services:
-  web: { run: "${services.counter}", instances: { min: 1 } }
+  web: { run: "${services.counter}", instances: { min: 1 }, spreadReads: ${!database.includes('writers')} }
   direct: { run: "${services.counter}", instances: { min: 1 }, databaseProxy: false }
 routes: { /: web }
 database: { ${database}, memory: 32Mi }
@@ -36,6 +36,7 @@ test('it is the default, follows a rotation, comes back after a crash, and limit
   const first = await variable(app, 'web');
   assert.equal(await variable(app, 'direct'), await urlOf(app, 'direct'));
   assert.notEqual(new URL(first).port, new URL(await urlOf(app, 'web')).port);
+  assert.match(JSON.stringify(await query(first, 'SELECT USER()')), /@localhost/, 'it uses the Unix socket');
   assert.equal(await variable(app, 'web', 'DATABASE_PORT'), new URL(first).port);
 
   await app.must('database', 'rotate');

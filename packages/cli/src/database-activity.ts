@@ -6,6 +6,7 @@ import {
   changeText,
   queriesOf,
   rowsText,
+  spreadText,
   shortDuration,
   topOf,
   type Top,
@@ -143,9 +144,8 @@ function rankingText({ from, queries, statements, time }: QueryRanking, options:
   const [first] = [...changed, ...queries];
   if (first === undefined)
     return `No statement${options.service === undefined ? '' : ` of ${options.service}`} has run ${since}.`;
-  const rows = queries
-    .slice(0, options.limit)
-    .map((one) => [one.id, ...figuresOf(one), shortened(one.statement, LISTED_LENGTH)]);
+  const shown = queries.slice(0, options.limit);
+  const rows = shown.map((one) => [one.id, ...figuresOf(one), shortened(one.statement, LISTED_LENGTH)]);
   return [
     ...(changed.length === 0
       ? []
@@ -155,8 +155,16 @@ function rankingText({ from, queries, statements, time }: QueryRanking, options:
       : []),
     `${changed.length === 0 ? '' : '\n'}${counted(statements, 'statement')} took ${shortDuration(time)} ${since}:`,
     ...table([['ID', ...FIGURES, 'STATEMENT'], ...rows]),
+    ...spreadLines(shown),
     `\nFor a statement's plan: holdfast database queries ${first.id}${targetFlags(options)}`,
   ].join('\n');
+}
+
+function spreadLines(queries: readonly RankedQuery[]): string[] {
+  const rows = queries
+    .filter(({ spread }) => spread !== undefined)
+    .map((one) => [one.id, one.service, one.version || '-', spreadText(one) ?? '']);
+  return rows.length === 0 ? [] : ['\nWhere they ran:', ...table(rows)];
 }
 
 export function changeLines(query: RankedQuery): string[] {
@@ -194,6 +202,7 @@ function detailText(queries: readonly RankedQuery[]): string {
   return [
     `${printable(statement)}\n`,
     ...table([FIGURES, ...queries.map(figuresOf)]),
+    ...spreadLines(queries),
     ...(change === undefined ? [] : [`\nSince the last release: ${printable(changeText(main) ?? '')}`]),
     ...(plan === undefined
       ? ['\nIt has no plan. Only reads of tables, and updates and deletes of one table, are explained.']

@@ -1,6 +1,6 @@
 /** The database's health, activity and switchover, and what a platform implements to reach it. */
 export { acceptData } from '../src/database/accept-data.ts';
-export { changeText, rowsText, shortDuration } from '../src/database/activity-text.ts';
+export { changeText, spreadText, rowsText, shortDuration } from '../src/database/activity-text.ts';
 export {
   ageOf,
   managedDatabase,

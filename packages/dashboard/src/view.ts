@@ -67,6 +67,7 @@ export interface LogSearch {
 export interface Query extends RankedQuery {
   /** What the last release has done to it, as `database queries` words it. */
   readonly changeText?: string;
+  readonly spreadText?: string;
 }
 
 export interface Queries extends QueryRanking {

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '@holdfast/mariadb';
+import { spreadUser } from '@holdfast/mariadb/accounts';
+import { ReadBarrier, ReadLoad } from '@holdfast/sql-proxy/testing';
 import { until } from '@holdfast/testing/command';
 import { soak } from '@holdfast/testing/soak';
 import { asMigrator, begin, changed, endAgent } from './by-topology.ts';
@@ -75,7 +77,7 @@ async function switchOver(database: ReplicatedDatabase): Promise<void> {
 }
 
 test('with replication, reads are current', async (t) => {
-  await using database = await ReplicatedDatabase.create(2);
+  await using database = await ReplicatedDatabase.create(2, { spreadsReads: true });
   await start(database);
   using proxy = await SqlProxyAddress.open(database);
   using writer = await connect(proxy.url);
@@ -121,13 +123,83 @@ test('with replication, reads are current', async (t) => {
   });
 
   await t.test('under load at another proxy, through a switchover', async () => {
-    using other = await SqlProxyAddress.open(database);
-    await using readers = new RegisterReaders(proxy.url, [other.readUrl]);
-    await readers.goOn(500);
+    using other = await SqlProxyAddress.open(database, { spreadsReads: true });
+    await using readers = new RegisterReaders(proxy.url, [other.readUrl], [other.url]);
+    const goOn = async (): Promise<void> => {
+      const goal = other.spread + 500;
+      await readers.goOn(500);
+      await until('reads are spread', () => other.spread >= goal);
+    };
+    await goOn();
     await switchOver(database);
-    await readers.goOn(500);
-    assert.deepEqual([readers.counts.stale, readers.counts.failed], [0, 0]);
+    await goOn();
+    const { stale, backward, failed } = readers.counts;
+    assert.deepEqual({ stale, backward, failed }, { stale: 0, backward: 0, failed: 0 });
   });
+
+  await t.test('the account that spreads reads can neither write nor call a function', async () => {
+    await migrate(database, 'CREATE FUNCTION one() RETURNS INT RETURN 1');
+    const { primary } = await database.healthy();
+    const { port } = database.members.find(({ id }) => id === primary) ?? assert.fail();
+    const url = new URL(database.urlAt(port));
+    url.username = spreadUser(url.username);
+    using reader = await connect(url.href);
+    await assert.rejects(reader.query('SELECT one()'), { errno: 1370 });
+    await assert.rejects(reader.query('DELETE FROM register'), { errno: 1142 });
+  });
+});
+
+test('a session that has read an unacknowledged write on a replica waits for it on the primary', async (t) => {
+  await using database = await ReplicatedDatabase.create(2, {
+    spreadsReads: true,
+    env: { HOLDFAST_FAILOVER_TIMEOUT: '5m' },
+  });
+  await start(database);
+  t.mock.method(ReadLoad.prototype, 'isHigh', () => true);
+  using proxy = await SqlProxyAddress.open(database, { spreadsReads: true });
+  const { primary, standby } = await database.healthy();
+  using writer = await connect(proxy.url);
+  using first = await connect(proxy.url);
+  using second = await connect(proxy.url);
+  const onPrimary = 'SELECT n FROM register WHERE @unset IS NULL';
+  // The standby goes on applying without acknowledging, and its agent cannot put that right.
+  using frozen = new DisposableStack();
+  const agent = database.agents.get(standby?.id ?? '') ?? assert.fail();
+  const admin = frozen.adopt(await connected(database, standby?.id ?? '', 'holdfast'), (one) =>
+    one.destroy(),
+  );
+  await until(
+    'a read is spread',
+    async () => (await valueOf(first, 'SELECT n FROM register')) === 0 && proxy.spread > 0,
+  );
+  await first.query(onPrimary);
+  agent.kill('SIGSTOP');
+  frozen.defer(() => agent.kill('SIGCONT'));
+  for (const sql of ['STOP SLAVE', 'SET GLOBAL rpl_semi_sync_slave_enabled = 0', 'START SLAVE'])
+    await admin.query(sql);
+  const writing = writer.query('UPDATE register SET n = 1');
+  await until(
+    'the standby has the write',
+    async () => (await valueOf(admin, 'SELECT n FROM register')) === 1,
+  );
+  for (const reader of [first, second])
+    await until(
+      'a spread read shows it',
+      async () => (await valueOf(reader, 'SELECT n FROM register')) === 1,
+    );
+
+  const broken = t.mock.method(ReadBarrier.prototype, 'passBack', () => Promise.resolve(true));
+  assert.equal(await valueOf(first, onPrimary), 0, `without the wait, ${primary} shows the older value`);
+  broken.mock.restore();
+  const waits = t.mock.method(ReadBarrier.prototype, 'passBack');
+  const reading = valueOf(second, onPrimary);
+  await until('the first wait has run out', () => waits.mock.callCount() > 1);
+  const atPrimary = frozen.adopt(await connected(database, primary ?? '', 'holdfast'), (one) =>
+    one.destroy(),
+  );
+  await atPrimary.query('SET GLOBAL rpl_semi_sync_master_enabled = 0');
+  await writing;
+  assert.equal(await reading, 1);
 });
 
 async function findsStaleRead(isGalera: boolean): Promise<void> {
@@ -144,20 +216,24 @@ async function findsStaleRead(isGalera: boolean): Promise<void> {
 test('with staleReads there is no barrier, and the checker notices', () => findsStaleRead(false));
 soak('it notices on Galera too', () => findsStaleRead(true));
 
-/** Each step is followed by this many reads on replicas. */
-const READS_PER_STEP = Number(process.env['HOLDFAST_READS'] ?? 80_000);
+/** Each step is followed by this many reads at the read addresses on replicas, and by about as many spread ones. */
+const READS_PER_STEP = Number(process.env['HOLDFAST_READS'] ?? 40_000);
 const BATCH = 5_000;
 
 soak(
-  'no read is stale at three proxies, through switchovers, kills, lag and changes of topology',
+  'no read is stale or goes backward at three proxies, through switchovers, kills, lag and changes of topology',
   async (t) => {
-    await using database = await ReplicatedDatabase.create();
+    await using database = await ReplicatedDatabase.create(3, { spreadsReads: true });
     await start(database);
     database.keepStarting();
     using first = await SqlProxyAddress.open(database);
-    using second = await SqlProxyAddress.open(database);
-    using third = await SqlProxyAddress.open(database);
-    await using readers = new RegisterReaders(first.url, [first.readUrl, second.readUrl, third.readUrl]);
+    using second = await SqlProxyAddress.open(database, { spreadsReads: true });
+    using third = await SqlProxyAddress.open(database, { spreadsReads: true });
+    await using readers = new RegisterReaders(
+      first.url,
+      [first.readUrl, second.readUrl],
+      [second.url, third.url],
+    );
     const kill = async (role: 'primary' | 'standby'): Promise<void> => {
       const { primary, standby, epoch } = await database.healthy();
       database.killServer((role === 'primary' ? primary : standby?.id) ?? '');
@@ -194,8 +270,8 @@ soak(
       await step();
       await database.complete();
       for (let done = 0; done < READS_PER_STEP; done += BATCH) await readers.goOn(BATCH);
-      t.diagnostic(`${name}: ${JSON.stringify(readers.counts)}`);
-      assert.equal(readers.counts.stale, 0, name);
+      t.diagnostic(`${name}: ${JSON.stringify({ ...readers.counts, spread: second.spread + third.spread })}`);
+      assert.deepEqual([readers.counts.stale, readers.counts.backward], [0, 0], name);
     }
   },
 );

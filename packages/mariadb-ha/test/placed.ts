@@ -6,6 +6,8 @@ import type { Machines } from './machines.ts';
 
 /** How the agents differ from the defaults. */
 export interface Differences {
+  /** The service has `spreadReads`. */
+  readonly spreadsReads?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   /** Extra environment variables for one member. */
   readonly envOf?: (id: string) => Readonly<Record<string, string>>;

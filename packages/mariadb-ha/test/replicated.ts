@@ -14,6 +14,8 @@ import type { SeveralServers } from '@holdfast/mariadb/options';
 import { keepLog } from '@holdfast/testing/kept-logs';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
 import { startVerb, until, type Verb } from '@holdfast/testing/command';
+import { settingsWithPolicy } from '../src/accounts/account-limits.ts';
+import { SETTINGS_FILE } from '../src/settings/settings-file.ts';
 import { GROUP_CERTIFICATE } from '../src/accounts/database-accounts.ts';
 
 const RESTART_AFTER = 500;
@@ -49,6 +51,7 @@ export class ReplicatedDatabase {
     for (let n = 1; n <= count; n += 1) members.push(await placeMember(n, folder, differences));
     const database = new ReplicatedDatabase(folder, members, differences);
     await database.#writeAccounts();
+    if (differences.spreadsReads === true) await database.#writeSettings();
     await mkdir(join(folder, 'lease'));
     for (const { id } of members) await symlink('lease', database.#wayToLease(id));
     const { folderOf } = differences;
@@ -77,6 +80,12 @@ export class ReplicatedDatabase {
     await Promise.all([machines.plug(this.#member(id).number, isPlugged), this.reachLease([id], isPlugged)]);
   }
 
+  async #writeSettings(): Promise<void> {
+    const settings = settingsWithPolicy({ services: [{ name: 'app', maxInstances: 1, spreadReads: true }] });
+    await mkdir(join(this.folder, 'record'));
+    await writeFile(join(this.folder, 'record', SETTINGS_FILE), JSON.stringify(settings));
+  }
+
   async #writeAccounts(): Promise<void> {
     const accounts = join(this.folder, 'accounts');
     await mkdir(accounts);
@@ -97,8 +106,9 @@ export class ReplicatedDatabase {
    */
   start(id: string, { alone = false, accounts = join(this.folder, 'accounts') } = {}): void {
     const member = this.#member(id);
-    const { env, envOf, variant, machines } = this.#differences;
+    const { env, envOf, variant, machines, spreadsReads } = this.#differences;
     const settings = {
+      ...(spreadsReads === true && { HOLDFAST_DATABASE_RECORD: join(this.folder, 'record', 'record.json') }),
       ...env,
       ...envOf?.(id),
       HOLDFAST_DATABASE_NAME: 'app',

@@ -13,6 +13,9 @@ export {
   migratorUser,
   serviceOf,
   serviceUser,
+  SPREAD_PREFIX,
+  spreadUser,
+  withoutSpread,
   type Account,
 } from '../src/accounts.ts';
 export { makeGroupCertificate } from '../src/group-certificate.ts';

@@ -40,6 +40,18 @@ export function serviceOf(user: string): string {
   return user.startsWith(servicePrefix) ? user.slice(servicePrefix.length) : user;
 }
 
+/** The SQL proxy spreads an account's reads with a second one, which has the same passwords and can only read. */
+export const SPREAD_PREFIX = 'holdfast-spread-';
+
+export function spreadUser(user: string): string {
+  return user.replace(/^holdfast-/, SPREAD_PREFIX);
+}
+
+/** Returns the account that a spread one reads for. Any other is returned as it is. */
+export function withoutSpread(user: string): string {
+  return user.startsWith(SPREAD_PREFIX) ? user.replace(SPREAD_PREFIX, 'holdfast-') : user;
+}
+
 /** The access is part of the name, so a change of it replaces the account, along with its password and its connections. */
 export const DECLARED_PREFIXES = { read: 'holdfast-reader-', write: 'holdfast-writer-' } as const;
 

@@ -17,6 +17,7 @@ export interface ConnectingService {
   readonly maxInstances: number;
   /** Whether it logs in as the migrator. */
   readonly changesSchema?: boolean | undefined;
+  readonly spreadReads?: boolean | undefined;
 }
 
 /** The databases besides the main one, and who reaches which. */

@@ -161,6 +161,8 @@ export interface Service {
   readonly databases?: readonly string[];
   /** Set if the service connects to the database without the SQL proxy. */
   readonly databaseProxy?: false;
+  /** Set if the SQL proxy may run its reads on replicas. */
+  readonly spreadReads?: true;
   /** `ledgerAccessOf` knows the default. */
   readonly ledgerAccess?: 'none' | 'append' | 'erase';
   /** Set if the service uses the migrator's account instead of its own. */

@@ -54,12 +54,14 @@ function toAccess({
   databaseAccount,
   databases,
   databaseProxy,
+  spreadReads,
   changesSchema,
   ledgerAccess,
 }: ServiceInFile): Partial<Service> {
   return {
     ...(databaseAccount === false ? { databaseAccount } : {}),
     ...(databaseProxy === false ? { databaseProxy } : {}),
+    ...(spreadReads === true ? { spreadReads } : {}),
     ...(changesSchema ? { changesSchema } : {}),
     ...defined({ databases, ledgerAccess }),
   };

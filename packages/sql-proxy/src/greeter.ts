@@ -5,6 +5,7 @@
 import type { ConnectionIds } from './connection-ids.ts';
 import { newScramble, type Greeting } from './protocol/handshake.ts';
 import type { Role } from './routing/routing-update.ts';
+import type { Route } from './routing/route-table.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { SessionHost } from './session-host.ts';
 
@@ -12,6 +13,8 @@ export interface Welcome {
   readonly greeting: Greeting;
   /** The connection that has sent it. */
   readonly server: ServerConnection | undefined;
+  /** No server has been available for a while. */
+  readonly isLate?: boolean;
 }
 
 export class Greeter {
@@ -19,6 +22,8 @@ export class Greeter {
   /** For each client that waits, what to do after a change. */
   readonly #attempts = new Set<() => void>();
   #last: Greeting | undefined;
+  /** Each server's last greeting, with the update under which it came. */
+  readonly #known = new WeakMap<Route, { readonly greeting: Greeting; readonly revision: string }>();
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -31,19 +36,26 @@ export class Greeter {
 
   /** @throws ServerError that the client is to get */
   async welcome(role: Role, ids: ConnectionIds, hasLeft: () => boolean): Promise<Welcome> {
+    const quick = this.#withoutConnection(role);
+    if (quick !== undefined) return quick;
     const { waiting } = this.#host;
     const { promise, resolve, reject } = Promise.withResolvers<Welcome>();
     let server: ServerConnection | undefined;
     const attempt = (): void => {
       if (hasLeft()) return reject(new Error('the client has left'));
       if (this.#last !== undefined && waiting.isLongForLogin(attempt))
-        return resolve({ greeting: { ...this.#last, scramble: newScramble() }, server: undefined });
+        return resolve({
+          greeting: { ...this.#last, scramble: newScramble() },
+          server: undefined,
+          isLate: true,
+        });
       const next = this.#replacement(server, role, ids);
       if (next === undefined) return;
       server = next;
       next.greeting.then(
         (greeting) => {
           this.#last = greeting;
+          this.#known.set(next.route, { greeting, revision: revisionOf(next.route) });
           resolve({ greeting, server: next });
         },
         (error: unknown) => {
@@ -65,6 +77,18 @@ export class Greeter {
     }
   }
 
+  /**
+   * While clients come and go, a connection is chosen only after the login, which a spare one must match. The greeting then has an id of
+   * the proxy's own, so a late `KILL` with that id cannot hit the connection's next client.
+   */
+  #withoutConnection(role: Role): Welcome | undefined {
+    const { spares, routes } = this.#host;
+    const route = spares.isInDemand ? routes.choose(role) : undefined;
+    const known = route && this.#known.get(route);
+    if (route === undefined || known?.revision !== revisionOf(route)) return undefined;
+    return { greeting: { ...known.greeting, scramble: newScramble() }, server: undefined };
+  }
+
   /** Returns a new connection, unless the present one may still greet. */
   #replacement(
     present: ServerConnection | undefined,
@@ -80,4 +104,8 @@ export class Greeter {
     server.onLost = () => routes.noteRefusal(route);
     return server;
   }
+}
+
+function revisionOf({ update }: Route): string {
+  return `${update?.run} ${update?.turn}`;
 }

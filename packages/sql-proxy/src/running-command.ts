@@ -120,12 +120,8 @@ export class RunningCommand implements Receiver {
   }
 
   onData(bytes: Buffer): void {
-    const { client } = this.#owner;
     this.#hasResponded = true;
-    client.write(bytes);
-    if (!client.isWriting) return;
-    this.#server.keepBuffer();
-    if (client.isBackedUp) this.#server.pause();
+    this.#server.relay(bytes, this.#owner.client);
   }
 
   /** A procedure's results all belong to its call. */

@@ -3,6 +3,7 @@ import { connect, Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { messageOf } from '@holdfast/base';
+import type { ClientConnection } from './client-connection.ts';
 import {
   changeUserPayload,
   loginHead,
@@ -50,6 +51,7 @@ export function isFarewell({ code }: ServerError): boolean {
 const LONGEST_OWN_RESPONSE = 4 << 20;
 /** After this many ms of silence, the system checks whether the server still exists. */
 const KEEPALIVE = 30_000;
+const OVER_TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE } as const;
 
 /**
  * After a switchover all sessions connect at once. What does not fit into a server's `back_log` may look connected and never be greeted.
@@ -76,6 +78,7 @@ export interface OwnResponse {
 export interface ConnectOptions {
   /** Whether to use TLS. The servers' certificates are self-signed, so it does not verify them. */
   readonly isEncrypted: boolean;
+  readonly socketOf?: ((port: number) => string | undefined) | undefined;
   /** Reserves the id in the server's greeting. If that is taken, the connection is opened again and gets the next one. */
   readonly claim?: ((id: number) => boolean) | undefined;
 }
@@ -93,6 +96,10 @@ export class ServerConnection {
   #deferred: Buffer | undefined;
   /** Why it has ended. */
   #lost: string | undefined;
+  #isAside = false;
+  #isRunning = false;
+  /** Set while it is a spare one. It resolves to the response that the next client's login gets. */
+  clearing: Promise<Buffer> | undefined;
   /** The connection's id on the server. */
   id = 0;
   isLoggedIn = false;
@@ -114,8 +121,9 @@ export class ServerConnection {
     let timer: NodeJS.Timeout | undefined;
     const open = (patience: number): void => {
       if (this.#lost !== undefined) return;
-      const address = { host: this.route.host, port: this.route.update?.port ?? 0 };
-      const options = { ...address, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE };
+      const port = this.route.update?.port ?? 0;
+      const path = this.#options.socketOf?.(port);
+      const options = path === undefined ? { host: this.route.host, port, ...OVER_TCP } : { path };
       this.#socket.destroy();
       this.#socket = this.#watch(connect({ ...options, onread: this.#reading() }));
       timer = setTimeout(open, patience, 2 * patience);
@@ -131,11 +139,6 @@ export class ServerConnection {
 
   get isOpen(): boolean {
     return this.#lost === undefined;
-  }
-
-  /** The port that the server's process list shows. */
-  get localPort(): number | undefined {
-    return this.#socket.localPort;
   }
 
   /** Whether the server reads more slowly than the client sends. */
@@ -213,8 +216,20 @@ export class ServerConnection {
     return packet(2, loginPayload(login, token, true));
   }
 
-  /** The receiver gets the response to the next command that is written. */
+  /** A connection that is set aside does not count as one of its route's sessions. */
+  setAside(isAside: boolean): void {
+    if (this.#lost === undefined) this.route.sessions += Number(this.#isAside) - Number(isAside);
+    this.#isAside = isAside;
+  }
+
+  #setRunning(isRunning: boolean): void {
+    this.route.running += Number(isRunning) - Number(this.#isRunning);
+    this.#isRunning = isRunning;
+  }
+
+  /** The receiver gets the response to the next command that is written, which is a client's. */
   expect(receiver: Receiver): void {
+    this.#setRunning(this.#lost === undefined);
     this.#reader.expect(receiver);
   }
 
@@ -324,18 +339,18 @@ export class ServerConnection {
     });
   }
 
-  /** The bytes that a receiver has just got are still needed after it returns. */
-  keepBuffer(): void {
+  /** Passes on what a receiver has just got, and reads no more than the client takes. */
+  relay(bytes: Buffer, client: ClientConnection): void {
+    client.write(bytes);
+    if (!client.isWriting) return;
     this.#buffers.keep();
+    if (client.isBackedUp) this.#socket.pause();
   }
 
-  /** Called when a response has ended. */
+  /** Called when the response to a client's command has ended. */
   rest(): void {
+    this.#setRunning(false);
     this.#buffers.shrink();
-  }
-
-  pause(): void {
-    this.#socket.pause();
   }
 
   resume(): void {
@@ -357,8 +372,9 @@ export class ServerConnection {
   }
 
   #end(reason: string, flushes: boolean): void {
+    this.setAside(true);
+    this.#setRunning(false);
     this.#lost = reason;
-    this.route.sessions -= 1;
     this.#reader.stop();
     if (flushes && this.#socket.writableLength > 0) this.#socket.destroySoon();
     else this.#socket.destroy();

@@ -11,7 +11,7 @@ const NO_STATEMENT = 0;
 const TOO_MANY_STATEMENTS = 1461;
 
 export class ServerStatements {
-  readonly #known = new Map<PreparedStatement, { readonly id: number; hasTypes: boolean }>();
+  readonly #known = new Map<PreparedStatement, { readonly id: number; typesRevision: number }>();
   #failures = 0;
 
   /** How many statements the server counts as prepared through the protocol and not closed. It includes those that have failed. */
@@ -25,7 +25,7 @@ export class ServerStatements {
 
   /** @returns the id that the client knows */
   add(statement: PreparedStatement, id: number): number {
-    this.#known.set(statement, { id, hasTypes: false });
+    this.#known.set(statement, { id, typesRevision: 0 });
     return statement.id;
   }
 
@@ -38,8 +38,8 @@ export class ServerStatements {
     const known = statement && this.#known.get(statement);
     withId(command, known?.id ?? NO_STATEMENT);
     if (statement === undefined || known === undefined || !statement.takesTypes(command)) return command;
-    const isComplete = statement.noteTypes(command) || known.hasTypes;
-    known.hasTypes = true;
+    const isComplete = statement.noteTypes(command) || known.typesRevision === statement.typesRevision;
+    known.typesRevision = statement.typesRevision;
     return isComplete ? command : statement.withTypes(command);
   }
 

@@ -1,13 +1,18 @@
 /** What the proxy provides to its sessions. */
+import type { ClientConnection } from './client-connection.ts';
 import type { Passwords } from './client-login.ts';
 import type { ConnectionIds } from './connection-ids.ts';
 import type { Login } from './protocol/handshake.ts';
+import type { ClientCommand } from './read-command.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { RunningCommand } from './running-command.ts';
 import type { ServerConnection } from './server-connection.ts';
 import type { Phase } from './session-phase.ts';
+import type { SpareConnections } from './spare-connections.ts';
+import type { Place } from './spreading/places.ts';
+import type { SpreadAccount } from './spreading/spread-account.ts';
 import type { SessionState } from './state/session-state.ts';
 import type { StatementBudget } from './statement-budget.ts';
 import type { InstanceLabel } from './statistics/instance-label.ts';
@@ -35,7 +40,16 @@ export interface SessionView {
   readonly label: InstanceLabel | undefined;
   readonly state: SessionState;
   readonly server: ServerConnection | undefined;
+  readonly client: ClientConnection;
+  /** Where its last statement has run, if it spreads reads. */
+  readonly place: Place | undefined;
+  /** The connection on which a replica runs its read now, with that connection's login. */
+  readonly onReplica: { readonly server: ServerConnection; readonly login: Login } | undefined;
+  /** It has read on a replica, which may have shown what the primary has not committed yet. */
+  hasReadAhead: boolean;
   isKilled: boolean;
+  /** Returns whether its client still waits for the answer to this command. */
+  isAwaiting(command: ClientCommand): boolean;
   interrupt(): void;
   close(): void;
 }
@@ -46,10 +60,21 @@ export interface SessionHost {
   readonly passwords: Passwords;
   readonly clock: () => number;
   readonly budget: StatementBudget;
+  readonly spares: SpareConnections;
   /** @param ids gets the connection's id, if it is a session's */
   connect(route: Route, ids?: ConnectionIds): ServerConnection;
   /** Returns whether the server has every write that was acknowledged before this call. */
-  passBarrier(session: SessionView, route: Route): Promise<boolean>;
+  passBarrier(login: Login, route: Route): Promise<boolean>;
+  /** Returns whether the primary has committed whatever the session has seen on a replica. */
+  passBack(session: SessionView, primary: Route): Promise<boolean>;
+  /**
+   * Logs in, unless the connection is a spare one.
+   * @returns the payload of the server's OK packet
+   * @throws CannotContinue, ServerError and ServerLost
+   */
+  logIn(server: ServerConnection, login: Login): Promise<Buffer>;
+  /** Returns undefined unless the session's service has `spreadReads`. */
+  spreadAccountOf(session: SessionView): SpreadAccount | undefined;
   hasHidingCode(session: SessionView): Promise<boolean>;
   find(id: number): SessionView | undefined;
   /** With a reason, the event is logged too. */
@@ -57,7 +82,11 @@ export interface SessionHost {
   /** @throws ServerError if a session that has just logged in must not keep its connection */
   admit(session: SessionView, server: ServerConnection): Promise<void>;
   /** Counts a command that has ended or was abandoned. */
-  record(session: SessionView, running: RunningCommand, hasSucceeded: boolean): void;
+  record(
+    session: SessionView,
+    running: Pick<RunningCommand, 'command' | 'startedAt'>,
+    hasSucceeded: boolean,
+  ): void;
   /** A session has left its server, which a drain may have waited for. */
   onSessionLeft(): void;
   onSessionClosed(session: SessionView): void;

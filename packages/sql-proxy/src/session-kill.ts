@@ -80,9 +80,10 @@ async function killOther(
   host: SessionHost,
 ): Promise<Buffer> {
   if (victim.login.user !== killer.login.user) throw notOwner(victim.id);
-  const { server } = victim;
+  const { server, onReplica } = victim;
   victim.isKilled ||= kill.scope === 'CONNECTION';
   victim.interrupt();
+  if (onReplica !== undefined) await killOn(onReplica.server, onReplica, { ...kill, scope: 'QUERY' }, host);
   // The proxy's own statements in that session must not be cancelled.
   const isKilled = kill.scope === 'CONNECTION' || victim.phase === 'running';
   if (isKilled && server?.isLoggedIn === true) await killOn(server, killer, kill, host);
@@ -92,12 +93,12 @@ async function killOther(
 
 async function killOn(
   victim: ServerConnection,
-  killer: SessionView,
+  killer: Pick<SessionView, 'server' | 'login'>,
   kill: Kill,
   host: SessionHost,
 ): Promise<void> {
   const sql = killSql(kill, victim.id);
-  if (killer.server?.route === victim.route) {
+  if (killer.server !== victim && killer.server?.route === victim.route) {
     await killer.server.query(sql);
     return;
   }

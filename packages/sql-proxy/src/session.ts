@@ -26,15 +26,17 @@ import {
 } from './protocol/packets.ts';
 import { CannotContinue, INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
 import { CommandReader, type ClientCommand } from './read-command.ts';
-import { ReadGate } from './reads/read-gate.ts';
+import { mayRead, ReadGate } from './reads/read-gate.ts';
 import type { Role } from './routing/routing-update.ts';
-import type { Route, Verdict } from './routing/route-table.ts';
+import { needsBarrier, type Route, type Verdict } from './routing/route-table.ts';
 import { RunningCommand, type CommandOwner } from './running-command.ts';
 import { retriesFor } from './schema-change-retries.ts';
 import { ServerLost, type ServerConnection } from './server-connection.ts';
 import { ServerLink } from './server-link.ts';
 import type { SessionHost, SessionView } from './session-host.ts';
 import { forClient, LOGGING_IN, nextPhase, type Phase, type SessionEvent } from './session-phase.ts';
+import { ReadSpreader } from './spreading/read-spreader.ts';
+import type { PreparedStatement } from './state/prepared-statement.ts';
 import { SessionState } from './state/session-state.ts';
 
 export interface SessionStart {
@@ -46,6 +48,8 @@ export interface SessionStart {
   /** The connection whose greeting the client has got, and that greeting's status. */
   readonly server: ServerConnection | undefined;
   readonly status: number;
+  /** The client has already waited long for its greeting. */
+  readonly isLate: boolean;
 }
 
 const NO_RESPONSE = Buffer.alloc(0);
@@ -67,15 +71,22 @@ export class Session implements SessionView, CommandOwner {
   readonly #host: SessionHost;
   readonly #reader = new CommandReader();
   readonly #idleReads: IdleReads;
-  readonly #wasGreetedWithoutServer: boolean;
+  readonly #wasGreetedLate: boolean;
   #phase = LOGGING_IN;
   #link: ServerLink | undefined;
   #admission: Admission;
+  #spreader: ReadSpreader | undefined;
+  /** Since when its command is on the way over a replica. */
+  #detourSince: number | undefined;
   allowsMultiStatements: boolean;
   state = new SessionState();
+  hasReadAhead = false;
   isKilled = false;
 
-  constructor({ id, ids, role, channel, admission, server, status }: SessionStart, host: SessionHost) {
+  constructor(
+    { id, ids, role, channel, admission, server, status, isLate }: SessionStart,
+    host: SessionHost,
+  ) {
     this.id = id;
     this.ids = ids;
     this.role = role;
@@ -84,7 +95,10 @@ export class Session implements SessionView, CommandOwner {
     this.allowsMultiStatements = this.#has(CAPABILITY.multiStatements);
     this.client = new ClientConnection(channel, {
       onInput: () => this.advance(),
-      onDrain: () => this.server?.resume(),
+      onDrain: () => {
+        this.server?.resume();
+        this.#spreader?.replica.link?.server.resume();
+      },
       onClose: () => this.close(),
     });
     this.#idleReads = new IdleReads({
@@ -94,7 +108,7 @@ export class Session implements SessionView, CommandOwner {
       clock: host.clock,
     });
     this.state.onStatus(status);
-    this.#wasGreetedWithoutServer = server === undefined;
+    this.#wasGreetedLate = isLate;
     if (server?.isOpen === true) this.#attach(server);
   }
 
@@ -114,19 +128,34 @@ export class Session implements SessionView, CommandOwner {
     return this.#phase.kind;
   }
 
+  get place(): SessionView['place'] {
+    return this.#spreader?.place;
+  }
+
+  get onReplica(): SessionView['onReplica'] {
+    const replica = this.#spreader?.replica;
+    return replica?.link?.isRunning === true
+      ? { server: replica.link.server, login: replica.login }
+      : undefined;
+  }
+
+  isAwaiting(command: ClientCommand): boolean {
+    const phase = forClient(this.#phase);
+    return phase.kind === 'waiting' && phase.command === command;
+  }
+
   /** Returns whether a drain of this server has to wait for it. */
   isLeaving(route: Route): boolean {
-    if (this.server?.route !== route) return false;
+    if (this.server?.route !== route) return this.#spreader?.replica.isLeaving(route) === true;
     const verdict = this.#verdict(false);
-    const isLongRead =
-      this.#phase.kind === 'running' &&
-      this.#isOnlyReading &&
-      performance.now() - this.#phase.running.startedAt > SHORT_READ;
+    const since = this.#phase.kind === 'running' ? this.#phase.running.startedAt : this.#detourSince;
+    const isLongRead = since !== undefined && this.#isOnlyReading && performance.now() - since > SHORT_READ;
     return verdict !== 'use' && verdict !== 'improve' && !(isLongRead && route.update?.keepsReads === true);
   }
 
   /** Called when the routes may have changed. */
   reconsider(): void {
+    this.#spreader?.replica.reconsider();
     const verdict = this.#verdict(this.phase === 'running' || this.phase === 'working');
     if (typeof verdict === 'object') this.server?.cut(verdict.cut);
     else this.advance();
@@ -170,7 +199,7 @@ export class Session implements SessionView, CommandOwner {
   #whileLoggingIn(): void {
     const link = this.#usableLink();
     if (link !== undefined) return this.#work(() => this.#logIn(link));
-    const hasWaitedLong = this.#wasGreetedWithoutServer || this.#host.waiting.isLongForLogin(this);
+    const hasWaitedLong = this.#wasGreetedLate || this.#host.waiting.isLongForLogin(this);
     if (!hasWaitedLong || this.phase !== 'logging-in') return;
     // The client's first statement waits instead of its login, and the session is set up on its first server as after a move.
     this.#detach();
@@ -180,6 +209,7 @@ export class Session implements SessionView, CommandOwner {
   /** An idle session leaves a server that is drained. It connects again for its next command. */
   #whileIdle(): void {
     const link = this.#link;
+    this.#spreader?.onIdle();
     if (link?.hasState === true && this.#idleReads.take())
       return this.#work(() => refresh(this.#placement(link), false));
     const bytes = this.client.input.peek();
@@ -196,8 +226,10 @@ export class Session implements SessionView, CommandOwner {
     const link = this.#usableLink();
     if (link === undefined) return;
     if (!link.hasState) return this.#work(() => this.#logIn(link));
-    if (!this.#isCurrent(link, command)) return;
+    if (this.#takesDetour(link, command) || !this.#isCurrent(link, command)) return;
     this.#host.waiting.remove(this);
+    const handover = this.#spreader?.handoverFor(command, this.#placement(link));
+    if (handover !== undefined) return this.#work(handover);
     const approval = approved
       ? undefined
       : approvalFor(command, { session: this, placement: this.#placement(link), host: this.#host });
@@ -209,15 +241,39 @@ export class Session implements SessionView, CommandOwner {
     });
   }
 
+  /** Returns whether the command has gone to a replica, or has been answered for having lost its snapshot there. */
+  #takesDetour(link: ServerLink, command: ClientCommand): boolean {
+    const detour = this.#spreader?.detourFor(command, this.#placement(link));
+    if (detour === undefined) return this.state.isRolledBack && this.#tellOfRollback(command);
+    this.#host.waiting.remove(this);
+    this.#detourSince = performance.now();
+    this.#work(async () => {
+      const isAnswered = await detour().finally(() => (this.#detourSince = undefined));
+      if (isAnswered) this.#answer(NO_RESPONSE);
+    });
+    return true;
+  }
+
   /** Returns whether the server has every write that the command must see. Otherwise the session waits, or has begun to leave. */
   #isCurrent(link: ServerLink, command: ClientCommand): boolean {
     const { gate, server } = link;
+    const isBehindBarrier = gate !== undefined && needsBarrier(server.route);
+    if (isBehindBarrier) this.hasReadAhead = true;
+    else if (this.hasReadAhead && mayRead(command)) {
+      this.#work(() => this.#comeBack(server.route));
+      return false;
+    }
     if (gate === undefined) return true;
     const state = gate.stateFor(command, this.state.isInTransaction);
     if (state === 'delayed') this.#waitForServer();
     else if (state === 'check-snapshot') this.#work(() => gate.checkSnapshot(this.#placement(link)));
     else if (state === 'give-up') server.cut('its replica is too far behind');
     return state === 'open';
+  }
+
+  async #comeBack(primary: Route): Promise<void> {
+    this.hasReadAhead = !(await this.#host.passBack(this, primary));
+    if (this.hasReadAhead && forClient(this.#phase).kind === 'waiting') this.#waitForServer();
   }
 
   #waitForServer(): void {
@@ -283,7 +339,7 @@ export class Session implements SessionView, CommandOwner {
   /** Returns the link if its server may get a command now. Otherwise the session waits, or has begun to leave. */
   #usableLink(): ServerLink | undefined {
     const route = this.#link === undefined ? this.#host.routes.choose(this.role) : undefined;
-    if (route !== undefined) this.#attach(this.#host.connect(route, this.ids));
+    if (route !== undefined) this.#attach(this.#spareOn(route) ?? this.#host.connect(route, this.ids));
     const link = this.#link;
     const verdict = this.#verdict(true);
     if (link !== undefined && this.#mustLeave(verdict)) this.#work(() => this.#leave(link));
@@ -295,6 +351,12 @@ export class Session implements SessionView, CommandOwner {
     return undefined;
   }
 
+  /** A session that moves is set up with the statements for a new connection. */
+  #spareOn(route: Route): ServerConnection | undefined {
+    if (this.phase !== 'logging-in') return undefined;
+    return this.#host.spares.take(route, this.login, (id) => this.ids.claim(id));
+  }
+
   #attach(server: ServerConnection): void {
     this.#link = new ServerLink(server, this.#host.routes, this.role);
     server.onLost = (reason) => this.#onLost(server, reason);
@@ -302,7 +364,7 @@ export class Session implements SessionView, CommandOwner {
     if (this.role !== 'reads') return;
     this.#link.gate = new ReadGate({
       route: server.route,
-      pass: () => this.#host.passBarrier(this, server.route),
+      pass: () => this.#host.passBarrier(this.login, server.route),
       onOpen: () => this.advance(),
       onDelay: () => {
         if (this.server === server && this.phase === 'waiting') this.#waitForServer();
@@ -345,20 +407,21 @@ export class Session implements SessionView, CommandOwner {
 
   async #logIn(link: ServerLink): Promise<void> {
     const { server } = link;
-    const [password] = this.#host.passwords(this.login.user);
-    if (password === undefined) throw new CannotContinue('its account no longer exists');
+    const isNew = server.clearing === undefined;
     this.#waitForServer();
-    const ok = await server.logIn(this.login, password);
+    const ok = await this.#host.logIn(server, this.login);
     if (forClient(this.#phase).kind === 'logging-in') {
       if (isMigratorUser(this.login.user)) await this.#host.admit(this, server);
       this.#completeLogin(ok);
-      server.defer(TRACK, (error) => this.fail(error));
+      if (isNew) server.defer(TRACK, (error) => this.fail(error));
     } else await arrive(this.#placement(link));
     link.hasState = true;
   }
 
   #completeLogin(ok: Buffer): void {
     const { sequence, proof } = this.#admission;
+    const spreadAccount = this.#host.spreadAccountOf(this);
+    this.#spreader = spreadAccount && new ReadSpreader(this, this.#host, spreadAccount);
     this.#on({ kind: 'logged-in' });
     this.#host.waiting.remove(this);
     this.state.onStatus(parseOk(ok).status);
@@ -371,16 +434,41 @@ export class Session implements SessionView, CommandOwner {
   /** Handles a command that needs no server, and returns whether it was such a command. */
   #handleWithoutServer(command: ClientCommand): boolean {
     const { code, statement } = command;
-    if (code === COMMAND.quit) this.close();
+    if (code === COMMAND.quit) this.#quit();
     else if (code === COMMAND.changeUser) this.#work(() => this.#changeUser(command));
     else if (code !== COMMAND.closeStatement) return this.state.isRolledBack && this.#tellOfRollback(command);
     else {
       const closing = statement && this.server?.statements.remove(statement);
       if (closing !== undefined) this.server?.write(closing);
-      if (statement !== undefined) this.state.removeStatement(statement);
+      if (statement !== undefined) this.#forget(statement);
       this.#answer(NO_RESPONSE);
     }
     return true;
+  }
+
+  #forget(statement: PreparedStatement): void {
+    this.#spreader?.closeStatements([statement]);
+    this.state.removeStatement(statement);
+  }
+
+  /** Leaves its connections to the next client. The id in its greeting is never passed on, because a `KILL` may still name it. */
+  #quit(): void {
+    const { spares } = this.#host;
+    const link = this.#link;
+    spares.noteLeaving();
+    this.#spreader?.replica.close(true);
+    const hasOwnOption = this.allowsMultiStatements !== this.#has(CAPABILITY.multiStatements);
+    if (
+      link?.hasState === true &&
+      link.server.id !== this.id &&
+      !hasOwnOption &&
+      !this.isKilled &&
+      this.state.isClearable
+    ) {
+      this.#link = undefined;
+      spares.add(link.server, this.login);
+    }
+    this.close();
   }
 
   /**
@@ -431,7 +519,9 @@ export class Session implements SessionView, CommandOwner {
 
   /** Cancels a command that has not been sent yet. */
   interrupt(): void {
-    if (this.#phase.kind !== 'waiting' || this.#phase.command.traits === undefined) return;
+    const phase = this.#detourSince === undefined ? this.#phase : forClient(this.#phase);
+    if (phase.kind !== 'waiting' || phase.command.traits === undefined || this.onReplica !== undefined)
+      return;
     this.#answer(errorPacket(1, INTERRUPTED));
     this.advance();
   }
@@ -445,6 +535,7 @@ export class Session implements SessionView, CommandOwner {
       { ...request, scramble, sequence: 1 },
       this.#host.passwords,
     );
+    this.#spreader?.replica.close(false);
     this.state = new SessionState();
     if (this.#link !== undefined) this.#link.hasState = false;
     this.#on({ kind: 'changed-user' });
@@ -465,6 +556,7 @@ export class Session implements SessionView, CommandOwner {
     this.#on({ kind: 'ended' });
     this.#host.record(this, running, !running.hasFailed);
     this.#idleReads.onCommandEnd();
+    this.#spreader?.onCommandEnd(running);
     if (running.needsStatus)
       this.#work(async () => this.state.onStatus((await requestStatus(this.#placement(link))).result.status));
     else if (!running.hasFailed) this.#followOption(running.command, link.server);
@@ -475,6 +567,7 @@ export class Session implements SessionView, CommandOwner {
   #followOption({ code, bytes }: ClientCommand, server: ServerConnection): void {
     if (code === COMMAND.setOption) this.allowsMultiStatements = bytes[HEADER + 1] === 0;
     if (code !== COMMAND.resetConnection) return;
+    this.#spreader?.closeStatements(this.state.statements.values());
     this.state = this.state.afterReset();
     server.statements.clear();
     server.defer(TRACK, (error) => this.fail(error));
@@ -502,6 +595,7 @@ export class Session implements SessionView, CommandOwner {
     if (this.#phase.kind === 'running') this.#host.record(this, this.#phase.running, false);
     this.#detach();
     this.#on({ kind: 'closed' });
+    this.#spreader?.replica.close(false);
     this.#idleReads.close();
     this.client.close();
     this.#host.onSessionClosed(this);

@@ -1,27 +1,31 @@
 /**
- * The SQL proxy, which keeps an application's connections open while the database's servers change. Each client has one connection
- * to a server at a time. See ../docs/sql-proxy.md.
+ * The SQL proxy, which keeps an application's connections open while the database's servers change. Each client has a connection
+ * to a server to itself. See ../docs/sql-proxy.md.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { pollUntil, type Log } from '@holdfast/base';
-import { serviceOf } from '@holdfast/mariadb/accounts';
+import { serviceOf, spreadUser, withoutSpread } from '@holdfast/mariadb/accounts';
+import { clearConnection } from './clear-connection.ts';
 import { ClientLogin, LoginRefused, type Passwords } from './client-login.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { Greeter } from './greeter.ts';
 import { MigratorReserve } from './migrator-reserve.ts';
 import { HidingCode } from './moving/hiding-code.ts';
-import { offered } from './protocol/handshake.ts';
+import { offered, type Login, type PasswordHashes } from './protocol/handshake.ts';
 import { errorPacket, ServerError } from './protocol/packets.ts';
+import { CannotContinue } from './proxy-errors.ts';
 import { BarrierConnections } from './reads/barrier-connections.ts';
 import { ReadBarrier } from './reads/read-barrier.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
 import type { RunningCommand } from './running-command.ts';
-import { ServerConnection } from './server-connection.ts';
+import { ServerConnection, ServerLost } from './server-connection.ts';
 import { EVENTS, type ProxyEvent, type SessionHost, type SessionView } from './session-host.ts';
 import { Session } from './session.ts';
+import { SpareConnections } from './spare-connections.ts';
+import { SpreadAccount } from './spreading/spread-account.ts';
 import { StatementBudget } from './statement-budget.ts';
 import { examineStatement } from './statistics/examine-statement.ts';
 import { StatementRecorder, type RecorderOptions } from './statistics/statement-recorder.ts';
@@ -42,8 +46,12 @@ export interface SqlProxyOptions {
   readonly passwords: Passwords;
   /** Whether connections to the servers leave this host, and so use TLS. */
   readonly isEncrypted: boolean;
+  /** Returns the Unix socket of the server with this port, if that is on this host. */
+  readonly socketOf?: (port: number) => string | undefined;
   /** Returns how long a connection waits for a server, in ms. */
   readonly primaryWait: () => number;
+  /** Returns whether a service has `spreadReads`. It gets the account's name for a client that is no service's. */
+  readonly spreadsReads?: (service: string) => boolean;
   /** Without it, no statement is recorded. */
   readonly statistics?: Pick<RecorderOptions, 'version' | 'report'> & { readonly isOn: () => boolean };
   readonly clock: () => number;
@@ -62,6 +70,7 @@ export class SqlProxy implements SessionHost {
   readonly passwords: Passwords;
   readonly clock: () => number;
   readonly budget = new StatementBudget(() => this.sessions);
+  readonly spares: SpareConnections;
   readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];
@@ -69,6 +78,7 @@ export class SqlProxy implements SessionHost {
   readonly #sessions = new Map<ConnectionIds, Session>();
   /** An id is taken from its greeting on. */
   readonly #ids = new Map<number, ConnectionIds>();
+  readonly #spreadAccounts = new Map<string, SpreadAccount>();
   readonly #hidingCode = new HidingCode();
   readonly #reserve = new MigratorReserve();
   readonly #greeter = new Greeter(this);
@@ -86,6 +96,11 @@ export class SqlProxy implements SessionHost {
     this.#options = options;
     this.clock = clock;
     this.#barrier = new ReadBarrier(routes, this.#barrierConnections);
+    this.spares = new SpareConnections({
+      clear: async (server, login) => clearConnection(server, login, this.#passwordOf(login)),
+      onUse: () => this.#schedule(),
+      clock,
+    });
     this.waiting = new WaitingRoom({
       limit: primaryWait,
       problem: () => routes.problem,
@@ -162,6 +177,7 @@ export class SqlProxy implements SessionHost {
   close(): void {
     for (const listener of this.#listeners) listener.close();
     for (const session of this.#sessions.values()) session.close();
+    this.spares.close();
     this.#barrierConnections.close();
     this.routes.close();
     clearTimeout(this.#timer);
@@ -176,7 +192,11 @@ export class SqlProxy implements SessionHost {
     let greeted: ServerConnection | undefined;
     let timer: NodeJS.Timeout | undefined;
     try {
-      const { server, greeting } = await this.#greeter.welcome(role, ids, () => socket.destroyed);
+      const {
+        server,
+        greeting,
+        isLate = false,
+      } = await this.#greeter.welcome(role, ids, () => socket.destroyed);
       const id = ids.forGreeting(server?.id);
       greeted = server;
       timer = setTimeout(() => {
@@ -189,7 +209,7 @@ export class SqlProxy implements SessionHost {
       const admission = await channel.admit(offered(greeting, id), this.passwords);
       socket.off('end', onEnd);
       const session = new Session(
-        { id, ids, role, channel, admission, server, status: greeting.status },
+        { id, ids, role, channel, admission, server, status: greeting.status, isLate },
         this,
       );
       this.#sessions.set(ids, session);
@@ -228,11 +248,12 @@ export class SqlProxy implements SessionHost {
     this.waiting.expire();
     if (this.waiting.size > 0) this.routes.renewAll();
     this.#reconsider();
-    if (this.waiting.size > 0 || this.#sessions.size > 0) this.#schedule();
+    if (this.waiting.size > 0 || this.#sessions.size > 0 || this.spares.size > 0) this.#schedule();
   }
 
   #reconsider(): void {
     for (const session of this.#sessions.values()) session.reconsider();
+    this.spares.reconsider();
     this.#greeter.reconsider();
     this.#barrier.reconsider();
     this.#report();
@@ -247,13 +268,46 @@ export class SqlProxy implements SessionHost {
   connect(route: Route, ids?: ConnectionIds): ServerConnection {
     return new ServerConnection(route, {
       isEncrypted: this.#options.isEncrypted,
+      socketOf: this.#options.socketOf,
       claim: ids && ((id) => ids.claim(id)),
     });
   }
 
-  passBarrier({ login }: SessionView, route: Route): Promise<boolean> {
+  async logIn(server: ServerConnection, login: Login): Promise<Buffer> {
+    const { clearing } = server;
+    server.clearing = undefined;
+    if (clearing === undefined) return server.logIn(login, this.#passwordOf(login));
+    return clearing.catch(() => Promise.reject(new ServerLost('it could not be cleared')));
+  }
+
+  #passwordOf({ user }: Login): PasswordHashes {
+    const [password] = this.passwords(withoutSpread(user));
+    if (password === undefined) throw new CannotContinue('its account no longer exists');
+    return password;
+  }
+
+  passBarrier(login: Login, route: Route): Promise<boolean> {
     this.#barrierConnections.login = login;
     return this.#barrier.pass(route);
+  }
+
+  /** The session's own account may have no connection to spare, and the other one is dropped when `spreadReads` is turned off. */
+  async passBack(session: SessionView, primary: Route): Promise<boolean> {
+    const { login } = session;
+    const isSpreading = this.spreadAccountOf(session) !== undefined;
+    for (const user of isSpreading ? [spreadUser(login.user), login.user] : [login.user]) {
+      this.#barrierConnections.login = { ...login, user };
+      if (await this.#barrier.passBack(primary)) return true;
+    }
+    return false;
+  }
+
+  spreadAccountOf({ role, label, login }: SessionView): SpreadAccount | undefined {
+    const isOn =
+      role !== 'reads' && this.#options.spreadsReads?.(label?.service ?? serviceOf(login.user)) === true;
+    return isOn
+      ? this.#spreadAccounts.getOrInsertComputed(login.user, () => new SpreadAccount(this.clock))
+      : undefined;
   }
 
   hasHidingCode(session: SessionView): Promise<boolean> {
@@ -283,7 +337,11 @@ export class SqlProxy implements SessionHost {
     await this.#reserve.check(server, this.#sessions.size, this.#options.clock());
   }
 
-  record(session: SessionView, { command, startedAt }: RunningCommand, hasSucceeded: boolean): void {
+  record(
+    session: SessionView,
+    { command, startedAt }: Pick<RunningCommand, 'command' | 'startedAt'>,
+    hasSucceeded: boolean,
+  ): void {
     if (this.#options.statistics?.isOn() === true)
       this.recorder?.record(session, command, startedAt, !hasSucceeded);
   }

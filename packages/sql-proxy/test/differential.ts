@@ -11,7 +11,8 @@ let domain = 100_000;
 export class Differential {
   readonly #proxied: ProxiedServer;
   /** How many responses were equal, how many sessions had them all, and how many moves and crashes those have gone through. */
-  readonly total = { sessions: 0, responses: 0, complete: 0, moves: 0, crashes: 0 };
+  readonly total = { sessions: 0, responses: 0, complete: 0, moves: 0, crashes: 0, reused: 0 };
+  #lastLogged = '';
 
   constructor(proxied: ProxiedServer) {
     this.#proxied = proxied;
@@ -55,12 +56,14 @@ export class Differential {
         [
           what,
           JSON.stringify({ deprecatesEof, tracksSession }),
+          ...(script.before === undefined ? [] : [`after ${JSON.stringify(script.before)}`]),
           ...story,
           ...this.#proxied.logged.slice(-1),
         ].join('\n'),
       );
     };
     const logged = [...this.#proxied.logged];
+    this.#lastLogged = logged.at(-1) ?? '';
     for (const at of stays)
       if (!(await this.#directly(script, steps.slice(0, at), (runner) => runner.holdsSomething())))
         fail(`a session that holds nothing has not moved ${logged.at(-1) ?? ''}`, at);
@@ -79,6 +82,7 @@ export class Differential {
   async #isExcused(script: Script, steps: readonly Step[], response: string): Promise<boolean> {
     if (steps.some((step) => 'event' in step && step.event === 'crash'))
       return response === CLOSED || response.startsWith('error 1213');
+    if (response.startsWith('error 1213')) return /its snapshot is on a replica/.test(this.#lastLogged);
     if (response !== CLOSED || !/previous|execute /i.test(JSON.stringify(steps.at(-1)))) return false;
     return this.#directly(script, steps.slice(0, -1), async ({ client }) => {
       await client.query('SET character_set_results = latin1; UNLOCK TABLES');
@@ -87,13 +91,27 @@ export class Differential {
   }
 
   async #begin(port: number, script: Script): Promise<StepRunner> {
-    await this.#proxied.untilUnused();
+    const proxied = this.#proxied;
+    await proxied.untilUnused();
+    const earlier = port === proxied.port ? await this.#predecessor(script) : undefined;
     // In a domain of its own, a session's GTIDs count from 1.
-    await this.#proxied.admin.query(`${DATA} SET GLOBAL gtid_domain_id = ${(domain += 1)}`);
+    await proxied.admin.query(`SET GLOBAL gtid_domain_id = ${(domain += 1)}`);
+    const earlierId = proxied.proxy.sessions[0]?.server?.id;
+    await earlier?.quit();
+    await proxied.admin.query(DATA);
     const client = await RawClient.open(port, ACCOUNT, { ...script, hidesTracking: true });
+    if (earlier !== undefined && proxied.proxy.sessions[0]?.server?.id === earlierId) this.total.reused += 1;
     // A new connection has the FOUND_ROWS() of an earlier one, and may have its count of warnings.
     await client.query('SELECT 1 FROM t LIMIT 1');
     return new StepRunner(client);
+  }
+
+  async #predecessor(script: Script): Promise<RawClient | undefined> {
+    if (script.before === undefined) return undefined;
+    await this.#proxied.churn();
+    const runner = new StepRunner(await RawClient.open(this.#proxied.port, ACCOUNT, script));
+    for (const step of script.before.flat()) if (!('event' in step)) await runner.run(step);
+    return runner.client;
   }
 
   async #directly<T>(

@@ -5,6 +5,7 @@ export const SCHEMA = `DROP DATABASE IF EXISTS app; CREATE DATABASE app; USE app
   CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT, s VARCHAR(8) DEFAULT 'b', KEY (s));
   CREATE TABLE diagnostics (id INT PRIMARY KEY); CREATE SEQUENCE numbers NOCACHE;
   CREATE VIEW temps AS SELECT id FROM t WHERE s = 'temporary';
+  CREATE VIEW lasts AS SELECT id, LAST_INSERT_ID() AS inserted FROM t; CREATE VIEW outer_lasts AS SELECT * FROM lasts;
   CREATE TABLE notes (id INT PRIMARY KEY, author TEXT);
   CREATE TRIGGER signed BEFORE INSERT ON notes FOR EACH ROW SET NEW.author = HEX(@a);
   CREATE PROCEDURE two() BEGIN SELECT 1; SELECT COUNT(*) FROM t; END;
@@ -119,6 +120,7 @@ const VALUES: Readonly<Record<string, Text>> = {
   foreign_key_checks: SWITCH,
   sql_safe_updates: SWITCH,
   sql_notes: SWITCH,
+  sql_auto_is_null: SWITCH,
   sql_big_selects: SWITCH,
   tx_read_only: SWITCH,
   tx_isolation: of(`'READ-COMMITTED'`, `'SERIALIZABLE'`, 'DEFAULT'),
@@ -341,6 +343,8 @@ export interface Script {
   readonly deprecatesEof: boolean;
   readonly tracksSession: boolean;
   readonly habits: readonly (readonly Step[])[];
+  /** What the connection's previous client has done. */
+  readonly before?: readonly (readonly Step[])[];
 }
 
 /** @param events what may happen to the session with the proxy between two habits. One of them also follows the last. */
@@ -351,4 +355,41 @@ export function scripts(...events: readonly (readonly Event[])[]): fc.Arbitrary<
     .tuple(fc.array(habit, { maxLength: 30, size: 'max' }), event)
     .map(([all, last]) => withCommits([...all, last]));
   return fc.record({ deprecatesEof: fc.boolean(), tracksSession: fc.boolean(), habits });
+}
+
+const TABLE_READ = of(
+  sql`SELECT ${of('*', 'COUNT(*)', 'v / 3', 'GROUP_CONCAT(s, s)', 'FROM_UNIXTIME(v)', `s || 'x'`, '"s"', LITERAL)} FROM t ORDER BY id`,
+  sql`SELECT ${of('', 'SQL_CALC_FOUND_ROWS ')}id FROM t ORDER BY id LIMIT ${DIGIT}${of('', ' OFFSET 1')}`,
+  sql`SELECT ${of('s + 1', 'EXP(v * 300)', 'nothing', 'LAST_INSERT_ID()', 'FOUND_ROWS()', '@a', 'counts()')} FROM t ORDER BY id`,
+  sql`SELECT * FROM ${of('temps', 'lasts', 'outer_lasts', 'numbers', 'scratch', 'app.t')} ORDER BY 1`,
+  'SELECT id FROM t WHERE id IS NULL',
+);
+const READING = one(fc.record({ query: fc.oneof({ weight: 3, arbitrary: TABLE_READ }, READ, WORK) }));
+const READ_ONLY = fc
+  .tuple(
+    fc.constantFrom(
+      ['START TRANSACTION READ ONLY', 'COMMIT'],
+      ['SET TRANSACTION READ ONLY', 'BEGIN', 'ROLLBACK'],
+      ['SET SESSION TRANSACTION READ ONLY', 'SET autocommit = 0', 'COMMIT'],
+    ),
+    fc.array(READING, { maxLength: 4 }),
+  )
+  .map(([frame, reads]) => [...queries(frame.slice(0, -1)), ...reads.flat(), ...queries(frame.slice(-1))]);
+
+/** These sessions mostly read tables, and pause now and then, so that the proxy knows their state. */
+export function readingScripts(): fc.Arbitrary<Script> {
+  const event = fc.constantFrom<Event>('pause', 'move').map((name): Step[] => [{ event: name }]);
+  const habit = fc.oneof(
+    { weight: 10, arbitrary: READING },
+    { weight: 5, arbitrary: HABIT },
+    READ_ONLY,
+    event,
+  );
+  const habits = fc.array(habit, { maxLength: 30, size: 'max' }).map(withCommits);
+  return fc.record({ deprecatesEof: fc.boolean(), tracksSession: fc.boolean(), habits });
+}
+
+/** Each of these sessions gets the connection of another. */
+export function followingScripts(): fc.Arbitrary<Script> {
+  return fc.tuple(scripts([]), scripts([])).map(([script, { habits }]) => ({ ...script, before: habits }));
 }

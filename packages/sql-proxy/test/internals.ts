@@ -3,3 +3,4 @@ export { includesPosition } from '../src/reads/positions.ts';
 export { ReadBarrier, type BarrierServers } from '../src/reads/read-barrier.ts';
 export { isOneOfSeveral, needsBarrier, type Route, type Verdict } from '../src/routing/route-table.ts';
 export type { Report, RoutingUpdate } from '../src/routing/routing-update.ts';
+export { ReadLoad } from '../src/spreading/read-load.ts';

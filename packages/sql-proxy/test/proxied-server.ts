@@ -3,10 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { passwordHashes } from '../src/protocol/handshake.ts';
 import { proxyRoutinesSql } from '../src/moving/routines.ts';
-import { singleServerFeed } from '../src/routing/update-feed.ts';
+import { singleServerFeed, UpdateFeed } from '../src/routing/update-feed.ts';
 import type { Access } from '../src/routing/routing-update.ts';
 import { Routes } from '../src/routing/routes.ts';
 import { SqlProxy } from '../src/sql-proxy.ts';
+import { spreadUser } from '@holdfast/mariadb/accounts';
 import { connectionOptions } from '@holdfast/mariadb';
 import { startMariadb, testAccounts, type TestServer } from '@holdfast/mariadb-ha/testing/mariadb';
 import { RawClient, type ClientOptions } from './raw-client.ts';
@@ -33,18 +34,38 @@ export class ProxiedServer {
     () => ({ port: this.server.port, access: this.#access }),
     () => this.now,
   );
+  /** The same server poses as a replica, once `addReplica` has been called. */
+  readonly replicaFeed = new UpdateFeed({
+    offer: () => ({
+      primary: 'closed',
+      coWriter: 'closed',
+      replica: 'closed',
+      currentReplica: this.#replicaAccess,
+      epoch: 0,
+    }),
+    about: () => ({ port: this.server.port, peers: [], timeout: 3_600_000 }),
+    writeLease: () => 0,
+    clock: () => this.now,
+  });
+  spreadsReads = false;
   readonly queries = new QueryStore(0);
   hasStatistics = false;
   port = 0;
   /** It is added to the real time, so that a test can let a limit pass. */
   skipped = 0;
+  /** While it is set, the time stands still. */
+  frozenAt: number | undefined;
   #access: Access = 'open';
+  #replicaAccess: Access = 'closed';
 
   private constructor(server: TestServer, admin: Connection, isEncrypted: boolean) {
     this.server = server;
     this.admin = admin;
     const shared = { clock: () => this.now, log: (line: string) => void this.logged.push(line) };
-    const routes = new Routes({ sourceAt: () => this.feed, ...shared });
+    const routes = new Routes({
+      sourceAt: ({ port }) => (port === 0 ? this.feed : this.replicaFeed),
+      ...shared,
+    });
     const passwords = (user: string) =>
       [ACCOUNT, ...testAccounts.services]
         .filter((one) => one.user === user)
@@ -59,6 +80,7 @@ export class ProxiedServer {
       passwords,
       isEncrypted,
       primaryWait: () => 600_000,
+      spreadsReads: () => this.spreadsReads,
       statistics,
       ...shared,
     });
@@ -75,12 +97,37 @@ export class ProxiedServer {
   }
 
   get now(): number {
-    return performance.now() + this.skipped;
+    return (this.frozenAt ?? performance.now()) + this.skipped;
   }
 
   offer(access: Access): void {
     this.#access = access;
     this.feed.publish();
+  }
+
+  /** The test must let every read pass the barrier, because the server does not replicate from itself. */
+  async addReplica(): Promise<void> {
+    const user = `'${spreadUser(ACCOUNT.user)}'@'127.0.0.1'`;
+    await this.admin.query(
+      `CREATE OR REPLACE USER ${user} IDENTIFIED BY '${ACCOUNT.password}'; GRANT SELECT, SHOW VIEW ON app.* TO ${user}`,
+    );
+    this.spreadsReads = true;
+    this.offerReplica('open');
+    this.proxy.routes.seed([0, 1].map((port) => ({ host: '127.0.0.1', port })));
+    await until(
+      'the replica is known',
+      () => this.proxy.routes.choose('reads')?.update?.primary === 'closed',
+    );
+  }
+
+  offerReplica(access: Access): void {
+    this.#replicaAccess = access;
+    this.replicaFeed.publish();
+  }
+
+  /** Lets clients come and go, so that the next one leaves its connection to the one after. */
+  async churn(): Promise<void> {
+    for (let clients = 0; clients < 2; clients += 1) await (await this.open()).quit();
   }
 
   /** Makes the proxy forget what it knows of the schema, as the beginning of any change does. */
@@ -110,6 +157,7 @@ export class ProxiedServer {
   }
 
   async untilUnused(): Promise<void> {
+    this.proxy.spares.close();
     await until('the last session has ended', async () => (await this.running()).length === 0);
   }
 
@@ -130,9 +178,9 @@ export class ProxiedServer {
   }
 
   /** Returns the server's connections of the clients' account. */
-  async running(): Promise<{ id: number; info: string | null }[]> {
+  async running(user = ACCOUNT.user): Promise<{ id: number; info: string | null }[]> {
     const sql = 'SELECT ID AS id, INFO AS info FROM information_schema.PROCESSLIST WHERE USER = ?';
-    return (await this.admin.query<RowDataPacket[]>(sql, [ACCOUNT.user]))[0] as never;
+    return (await this.admin.query<RowDataPacket[]>(sql, [user]))[0] as never;
   }
 
   async close(): Promise<void> {

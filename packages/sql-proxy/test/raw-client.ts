@@ -206,6 +206,11 @@ export class RawClient {
     if (!this.socket.destroyed) await once(this.socket, 'close');
   }
 
+  async quit(): Promise<void> {
+    this.send(bytes([1]));
+    await this.closed();
+  }
+
   close(): void {
     this.socket.destroy();
   }

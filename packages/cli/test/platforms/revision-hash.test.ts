@@ -97,6 +97,7 @@ const OWN_SAMPLES: Readonly<Record<string, readonly unknown[]>> = {
   workingDir: ['other'],
   databaseAccount: [false],
   databaseProxy: [false],
+  spreadReads: [true],
 };
 
 /** Yields the path of each key that has no fixed keys below it, with the values to try. */

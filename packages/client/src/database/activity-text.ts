@@ -28,3 +28,12 @@ export function changeText({ change }: RankedQuery): string | undefined {
     ...[planChange(change) ?? []].flat(),
   ].join('; ');
 }
+
+/** Says where a statement of a service with `spreadReads` has run. */
+export function spreadText({ spread }: RankedQuery): string | undefined {
+  if (spread === undefined) return undefined;
+  const { onReplicas, reason } = spread;
+  if (onReplicas === 100) return 'on replicas';
+  const where = onReplicas === 0 ? 'on the primary' : `${onReplicas} % on replicas, the rest on the primary`;
+  return reason === undefined ? where : `${where}: ${reason}`;
+}

@@ -8,8 +8,12 @@ import type { QueryRanking, RankingRequest } from '@holdfast/sql-proxy/statistic
 export interface ActivityAccess {
   /** @throws UserError if Holdfast runs no database for the application */
   servers(): Promise<readonly ActiveServer[]>;
-  /** Returns a function that names the instance behind a client's address and port. */
-  instances(): Promise<(host: string) => string | undefined>;
+  /** Returns a function that names the instance behind a server's connection. */
+  instances(): Promise<
+    (
+      client: Pick<ServerConnection, 'connection' | 'host'> & { readonly server: string },
+    ) => string | undefined
+  >;
   queries(request: RankingRequest): Promise<QueryRanking>;
 }
 
@@ -89,7 +93,7 @@ export async function topOf(access: ActivityAccess): Promise<Top> {
       server,
       ...one,
       ...defined({
-        instance: instanceAt?.(host),
+        instance: instanceAt?.({ server, connection: one.connection, host }),
         waitsFor: waitsFor && { ...waitsFor, holders: waitsFor.holders.map(idOf) },
       }),
       blocks: (blocked.get(one.connection) ?? []).map(idOf),

@@ -18,10 +18,11 @@ import {
 export function publishedSettings(app: App, inUse?: DatabaseSettings): DatabaseSettings {
   const { database } = app;
   if (database === undefined || database.topology === 'external') return {};
-  const services = servicesWithAccount(app).map(({ name, instances, changesSchema }) => ({
+  const services = servicesWithAccount(app).map(({ name, instances, changesSchema, spreadReads }) => ({
     name,
     maxInstances: instances.max,
     changesSchema,
+    spreadReads,
   }));
   const desired = accessOf(app, database);
   const access = inUse === undefined ? desired : withEarlier(desired, accessIn(inUse), database.name);

@@ -41,7 +41,7 @@ export async function clusterActivity(target: Target): Promise<ActivityAccess> {
         ({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] !== 'database',
       );
       const names = new Map(clients.map(({ metadata, status }) => [status?.podIP, metadata.name]));
-      return (host) => names.get(host.replace(/:\d+$/, ''));
+      return ({ host }) => names.get(host.replace(/:\d+$/, ''));
     },
     async queries(request) {
       const definition = await readDefinition(app);

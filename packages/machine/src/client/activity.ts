@@ -10,7 +10,7 @@ import type { Account } from '@holdfast/mariadb/accounts';
 import { schemaChangedAt, serverActivity } from '@holdfast/mariadb/activity';
 import type { App } from '@holdfast/spec';
 import { memberFolder } from '../platform/database/member-processes.ts';
-import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
+import { serverSocket, sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { DATABASE, isDatabaseServer, SQL_PROXY } from '../platform/processes/process-record.ts';
 import { leaseFolder } from '../platform/state/state-folder.ts';
@@ -22,7 +22,9 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
   // Loading the parser takes longer than the rest of `top` and `kill`.
   const file = async (): Promise<App> =>
     (await (await import('../lazy/load-app.ts')).loadApp(target.app, target.cwd)).app;
-  const running = async (): Promise<{ id: string; sessionPort?: number | undefined }[]> => {
+  const running = async (): Promise<
+    { id: string; port?: number | undefined; sessionPort?: number | undefined }[]
+  > => {
     const records = (await ownRunningProcesses(state)).map(({ record }) => record);
     if (records.some(({ id }) => isDatabaseServer(id))) return records;
     managedDatabase(await file());
@@ -42,17 +44,13 @@ export async function machineActivity(target: Target): Promise<ActivityAccess> {
           id,
           isPrimary: id === first,
           // Only a server with an agent has a second port.
-          ...serverActivity(
-            sessionPort === undefined
-              ? join(state.sockets, `${DATABASE}.sock`)
-              : join(state.sockets, id, 'mariadb.sock'),
-            admin,
-          ),
+          ...serverActivity(serverSocket(state, sessionPort === undefined ? undefined : id), admin),
         }));
     },
     async instances() {
-      const byPort = await proxy.instances().catch((): Record<string, string> => ({}));
-      return (host) => byPort[host.split(':').at(-1) ?? ''];
+      const names = await proxy.instances().catch((): Record<string, string> => ({}));
+      const ports = new Map((await running()).map(({ id, port }) => [id, port]));
+      return ({ server, connection }) => names[`${ports.get(server)}/${connection}`];
     },
     async queries(request) {
       const app = await file();

@@ -1,5 +1,4 @@
 /** Collects the metrics of every component of an application on this machine. */
-import { join } from 'node:path';
 import { OperationError } from '@holdfast/base';
 import {
   exposition,
@@ -17,9 +16,9 @@ import { routerMetrics } from '@holdfast/router/runtime';
 import { proxyMetrics } from '@holdfast/sql-proxy';
 import { storedPassword } from '../client/database.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
-import { DATABASE, LEDGER, ROUTER, SQL_PROXY } from '../platform/processes/process-record.ts';
+import { LEDGER, ROUTER, SQL_PROXY } from '../platform/processes/process-record.ts';
 import { type StateFolder, routerSocket } from '../platform/state/state-folder.ts';
-import { sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
+import { serverSocket, sqlProxyControl } from '../platform/database/sql-proxy-control.ts';
 
 export interface MeasuredController {
   status(): Status | undefined;
@@ -67,7 +66,7 @@ async function sqlProxyMetrics(state: StateFolder): Promise<string> {
 async function singleServerMetrics(state: StateFolder): Promise<string> {
   const password = await storedPassword(state, adminUser);
   return serverMetrics({
-    socketPath: join(state.sockets, `${DATABASE}.sock`),
+    socketPath: serverSocket(state),
     admin: password === undefined ? undefined : { user: adminUser, password },
     folder: state.database,
   });

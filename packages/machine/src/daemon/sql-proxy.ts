@@ -1,6 +1,6 @@
 /** `holdfast sql-proxy` is the SQL proxy of an application on a machine. */
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { createLogger, textIn, type DaemonContext } from '@holdfast/base';
 import { listenOnSocket, serve } from '@holdfast/base/calls';
 import { applicationAccounts, parseAccounts, readAccountFiles } from '@holdfast/mariadb-ha/accounts';
@@ -43,7 +43,10 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
     routes,
     passwords: (user) => accounts().hashes.get(user) ?? [],
     isEncrypted: false,
+    // The application goes on running if its state folder is removed.
+    socketOf: (port) => [target.sockets[port]].find((path) => path !== undefined && existsSync(path)),
     primaryWait: () => target.primaryWait,
+    spreadsReads: (service) => target.spreading?.includes(service) === true,
     statistics: {
       isOn: () => target.queryStatistics !== false,
       version: '',
@@ -74,8 +77,10 @@ export async function sqlProxy(context: DaemonContext): Promise<number> {
     counts: () => proxy.counts,
     instances: () =>
       Object.fromEntries(
-        proxy.sessions.flatMap(({ server, label }) =>
-          server && label ? [[String(server.localPort), label.instance]] : [],
+        proxy.sessions.flatMap(({ server, onReplica, label }) =>
+          [server, onReplica?.server].flatMap((one) =>
+            one && label ? [[`${one.route.update?.port}/${one.id}`, label.instance]] : [],
+          ),
         ),
       ),
     async queries(request, schemaChangedAt) {

@@ -76,3 +76,19 @@ test('prepared statements are reported before a service has reached its half, al
   assert.equal(warning(451), warning(999));
   assert.match(warning(1_000, 550) ?? '', /max_connections; all 1000 allowed prepared .* every client/);
 });
+
+test('a service with spreadReads has a second account, with the limit of the one that it logs in as', () => {
+  const { limits } = limitsOf({
+    services: [
+      { name: 'blog', maxInstances: 2, changesSchema: true, spreadReads: true },
+      { name: 'shop', maxInstances: 2, spreadReads: true },
+      { name: 'mail', maxInstances: 2 },
+    ],
+  });
+  const spread = Object.entries(limits).filter(([user]) => user.startsWith('holdfast-spread-'));
+  assert.deepEqual(Object.fromEntries(spread.map(([user, { connections }]) => [user, connections])), {
+    'holdfast-spread-migrator': limits[migratorUser]?.connections,
+    'holdfast-spread-service-blog': 500,
+    'holdfast-spread-service-shop': 500,
+  });
+});

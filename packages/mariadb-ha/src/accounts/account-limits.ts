@@ -3,7 +3,7 @@
  * `max_connections`, so no leak keeps out Holdfast's own work or another service. Pure.
  */
 import * as z from 'zod';
-import { declaredUser, migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
+import { declaredUser, migratorOf, serviceUser, spreadUser } from '@holdfast/mariadb/accounts';
 import {
   settingNumber,
   type DatabaseAccess,
@@ -29,6 +29,8 @@ const policySchema = z.object({
   demands: z.record(z.string(), z.number()).optional(),
   /** The services that log in as the migrator. */
   migrators: z.array(z.string()).optional(),
+  /** The services with `spreadReads`. */
+  spreading: z.array(z.string()).optional(),
   /** The declared accounts with their statement time limits, in ms. */
   timeLimits: z.record(z.string(), z.number()).optional(),
   access: z
@@ -60,12 +62,14 @@ export function settingsWithPolicy({
   const migrators = services
     .filter(({ changesSchema }) => changesSchema)
     .map(({ name }) => serviceUser(name));
+  const spreading = services.filter(({ spreadReads }) => spreadReads).map(({ name }) => serviceUser(name));
   const timeLimits = accounts.map((one) => [declaredUser(one), one.timeLimit] as const);
   const policy: Policy = {
     ...(demands.length > 0 && {
       demands: Object.fromEntries(demands.toSorted(([a], [b]) => (a < b ? -1 : 1))),
     }),
     ...(migrators.length > 0 && { migrators: migrators.toSorted() }),
+    ...(spreading.length > 0 && { spreading: spreading.toSorted() }),
     ...(timeLimits.length > 0 && { timeLimits: Object.fromEntries(timeLimits) }),
     ...(access && { access }),
   };
@@ -85,7 +89,7 @@ function policyIn(settings: DatabaseSettings): Policy {
 /** @param settings the published ones */
 export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSettings = {}): ServerLimits {
   const policy = policyIn(settings);
-  const { migrators = [], timeLimits = {} } = policy;
+  const { migrators = [], spreading = [], timeLimits = {} } = policy;
   const services = accounts.services.map(({ user }) => user);
   const demandOf = (users: readonly string[]): number =>
     users.reduce((sum, user) => sum + (policy.demands?.[user] ?? MAX_CONNECTIONS), 0);
@@ -122,5 +126,12 @@ export function serverLimits(accounts: DatabaseAccounts, settings: DatabaseSetti
     const connections = shareOf(users) + Math.max(1, Math.floor(reserved / 2 / byMigrator.size));
     limits.push([migrator, { connections, services: users }]);
   }
-  return { maxConnections, limits: Object.fromEntries(limits) };
+  // A connection that spreads reads stands in for one on the primary, and closes when it is idle. So it gets no share of its own.
+  const ofSpreading = limits
+    .filter(([, limit]) => limit.services.some((user) => spreading.includes(user)))
+    .map(([user, { connections }]): [string, AccountLimit] => [
+      spreadUser(user),
+      { connections, services: [] },
+    ]);
+  return { maxConnections, limits: Object.fromEntries([...limits, ...ofSpreading]) };
 }

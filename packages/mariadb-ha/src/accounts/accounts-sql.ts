@@ -14,6 +14,9 @@ import {
   importSchemas,
   migratorUser,
   serviceUser,
+  SPREAD_PREFIX,
+  spreadUser,
+  withoutSpread,
   type Account,
 } from '@holdfast/mariadb/accounts';
 import { hexText, quotedName } from '@holdfast/mariadb/sql';
@@ -143,8 +146,16 @@ export function migratorsIn({ migrator, otherMigrators = [], access }: DatabaseA
   return [migrator, ...otherMigrators.filter(({ user }) => access?.byUser[user] !== undefined)];
 }
 
+/** Returns the accounts with which the SQL proxy spreads reads. */
+function spreadIn(accounts: DatabaseAccounts): Account[] {
+  const { services, limits = {} } = accounts;
+  return [...migratorsIn(accounts), ...services]
+    .map((one) => ({ ...one, user: spreadUser(one.user) }))
+    .filter(({ user }) => user in limits);
+}
+
 function reachedBy({ user }: Account, { database, access }: DatabaseAccounts): readonly string[] {
-  return access === undefined ? [database] : (access.byUser[user] ?? []);
+  return access === undefined ? [database] : (access.byUser[withoutSpread(user)] ?? []);
 }
 
 /** A connection outlives its account and its password. The handler ignores one that has just closed by itself. */
@@ -196,6 +207,7 @@ function grants(accounts: DatabaseAccounts, hosts: AccountHosts): AccountGrant[]
     { ...admin, privileges: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: localHosts },
     ...migratorsIn(accounts).map((one) => account(one, 'ALL PRIVILEGES', migratorSchemas(one, accounts))),
     ...services.map((service) => account(service, servicePrivileges)),
+    ...spreadIn(accounts).map((one) => account(one, readerPrivileges)),
     ...declaredIn(accounts).map((one) =>
       account(one, one.user.startsWith(DECLARED_PREFIXES.write) ? writerPrivileges : readerPrivileges),
     ),
@@ -255,8 +267,13 @@ function unwanted(accounts: DatabaseAccounts, hosts: AccountHosts): string {
     (grant) => `(User = ${hexText(grant.user)} AND Host NOT IN (${grant.hosts.map(hexText).join(', ')}))`,
   );
   const secret = "IFNULL(JSON_VALUE(Priv, '$.authentication_string'), '')";
-  const kept = [...accounts.services, ...declaredIn(accounts), ...migratorsIn(accounts)];
-  const isOld = `User RLIKE '^${serviceUser('')}|^${migratorUser}-|${DECLARED_PATTERN}' AND User NOT IN (${userList(kept)})`;
+  const kept = [
+    ...accounts.services,
+    ...declaredIn(accounts),
+    ...migratorsIn(accounts),
+    ...spreadIn(accounts),
+  ];
+  const isOld = `User RLIKE '^${serviceUser('')}|^${migratorUser}-|^${SPREAD_PREFIX}|${DECLARED_PATTERN}' AND User NOT IN (${userList(kept)})`;
   const hasNoPassword = `User = '' OR (User = 'root' AND ${secret} IN ('', 'invalid'))`;
   return `${hasNoPassword} OR (${isOld}) OR ${elsewhere.join(' OR ')}`;
 }

@@ -50,6 +50,7 @@ const reportSchema = z.object({
       count: amount,
       time: amount,
       buckets: z.record(z.string().regex(/^-?\d{1,2}$|^1[0-2]\d$/), amount),
+      places: z.record(z.string().regex(/^[a-z]{1,16}$/), amount).optional(),
       examination: z
         .object({ plan: z.array(step).max(200), rows: amount, isEstimated: z.boolean() })
         .optional(),

@@ -7,6 +7,12 @@ import { until } from '@holdfast/testing/command';
 export const REGISTER =
   'CREATE TABLE IF NOT EXISTS register (id INT PRIMARY KEY, n BIGINT) SELECT 1 AS id, 0 AS n';
 const READ = 'SELECT n, @@read_only + 0 AS isReplica FROM register';
+/** With `spreadReads`, the first may run on a replica. The second stays on the primary, and follows it in every reader's turn. */
+const SPREAD_READS = {
+  plain: 'SELECT n FROM register',
+  staying: 'SELECT n FROM register WHERE @unset IS NULL',
+  turn: 4,
+};
 const READERS_PER_ADDRESS = 8;
 /** The pause after an error, in ms. */
 const PAUSE = 20;
@@ -18,13 +24,17 @@ export class RegisterReaders implements AsyncDisposable {
   #acknowledged = 0;
   #isOver = false;
 
-  constructor(writes: string, reads: readonly string[]) {
-    const readers = reads.flatMap((url) =>
-      Array.from({ length: READERS_PER_ADDRESS }, () => this.#pool(url)),
-    );
+  /** @param spreading the addresses whose readers use `DATABASE_URL` */
+  constructor(writes: string, reads: readonly string[], spreading: readonly string[] = []) {
+    const readers = (urls: readonly string[]): Pool[] =>
+      urls.flatMap((url) => Array.from({ length: READERS_PER_ADDRESS }, () => this.#pool(url)));
+    const { plain, staying, turn } = SPREAD_READS;
     this.#running = [
       this.#write(this.#pool(writes)),
-      ...readers.map((pool, n) => this.#read(pool, n % 2 === 0)),
+      ...readers(reads).map((pool, n) => this.#read(pool, n % 2 === 0, () => READ)),
+      ...readers(spreading).map((pool, n) =>
+        this.#read(pool, n % 2 === 0, (at) => (at % turn === 0 ? staying : plain)),
+      ),
     ];
   }
 
@@ -54,15 +64,15 @@ export class RegisterReaders implements AsyncDisposable {
       }
   }
 
-  async #read(pool: Pool, isPrepared: boolean): Promise<void> {
+  async #read(pool: Pool, isPrepared: boolean, sqlAt: (at: number) => string): Promise<void> {
     const { counts } = this;
     let seen = 0;
-    while (!this.#isOver)
+    for (let at = 0; !this.#isOver; at += 1)
       try {
         const least = this.#acknowledged;
         const [[row]] = await (isPrepared
-          ? pool.execute<RowDataPacket[]>(READ)
-          : pool.query<RowDataPacket[]>(READ));
+          ? pool.execute<RowDataPacket[]>(sqlAt(at))
+          : pool.query<RowDataPacket[]>(sqlAt(at)));
         const n = Number(row?.['n']);
         counts.reads += 1;
         if (row?.['isReplica'] === 1) counts.onReplicas += 1;

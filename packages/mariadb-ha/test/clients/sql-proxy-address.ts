@@ -14,8 +14,10 @@ export class SqlProxyAddress implements Disposable {
   url = '';
   /** The same account's URL for reads. */
   readUrl = '';
+  /** How many reads it has spread to replicas. */
+  spread = 0;
 
-  private constructor({ members }: ReplicatedDatabase) {
+  private constructor({ members }: ReplicatedDatabase, spreadsReads: boolean) {
     const shared = { clock: () => performance.now(), log: (line: string) => void this.#logged.push(line) };
     const routes = new Routes({
       sourceAt: (agent) => remoteUpdates(agent, () => 'password of holdfast-migrator'),
@@ -26,13 +28,17 @@ export class SqlProxyAddress implements Disposable {
       passwords: (user) => [passwordHashes(`password of ${user}`)],
       isEncrypted: false,
       primaryWait: () => PRIMARY_WAIT,
+      spreadsReads: () => spreadsReads,
       ...shared,
     });
+    this.#proxy.record = ({ place }) => {
+      if (place === 'replica') this.spread += 1;
+    };
     routes.seed(members.map(({ host, agentPort }) => ({ host, port: agentPort })));
   }
 
-  static async open(database: ReplicatedDatabase): Promise<SqlProxyAddress> {
-    const address = new SqlProxyAddress(database);
+  static async open(database: ReplicatedDatabase, { spreadsReads = false } = {}): Promise<SqlProxyAddress> {
+    const address = new SqlProxyAddress(database, spreadsReads);
     address.url = database.urlAt(await address.#proxy.listen('writes', HOST, 0));
     address.readUrl = database.urlAt(await address.#proxy.listen('reads', HOST, 0));
     return address;

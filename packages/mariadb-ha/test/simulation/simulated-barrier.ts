@@ -37,6 +37,17 @@ export class SimulatedBarrierServers implements BarrierServers {
     });
   }
 
+  settle(primary: Route): Promise<boolean> {
+    if (!(this.#serverAt(primary) instanceof SimulatedMariadb)) return Promise.resolve(true);
+    const end = this.#time.now + TIMING.wait;
+    let logged: number | undefined;
+    return this.#ask(primary, ({ data }) => {
+      logged ??= data.log.length;
+      if (data.committed >= logged) return true;
+      return this.#time.now < end ? undefined : false;
+    });
+  }
+
   abandon(route: Route): void {
     for (const [fail, asked] of this.#open) if (asked === route) fail();
   }

@@ -41,6 +41,8 @@ export class SimulatedClients {
   readonly #random: Random;
   /** The highest-numbered write that was acknowledged to a client. */
   latest: Transaction | undefined;
+  /** The last write that the reader on the replicas has seen. */
+  #seen: Transaction | undefined;
   #opening = 0;
   #connections = 0;
   #restores = 0;
@@ -58,7 +60,7 @@ export class SimulatedClients {
     this.#repeat(up, this.#read, 0);
     this.#connect('writes', this.#write, pause);
     this.#connect('primary', this.#read, 0);
-    this.#connect('reads', this.#read, REPLICA_PAUSE);
+    this.#connect('reads', this.#readOnward, REPLICA_PAUSE);
   }
 
   /** A server that acknowledges after a later one has done so is a second primary. */
@@ -125,6 +127,17 @@ export class SimulatedClients {
       this.wrong.push(
         `db-${server.number} did not show write ${latest.sequence}, which had been acknowledged`,
       );
+  };
+
+  /** Nor may it miss what its connection has seen before, unless a failover has discarded that. */
+  readonly #readOnward: Act = (server, next, latest) => {
+    const { log, committed } = server.data;
+    this.#read(server, next, latest);
+    if (this.#seen !== undefined && log.includes(this.#seen, committed))
+      this.wrong.push(
+        `db-${server.number} did not show write ${this.#seen.sequence}, which the reader had seen`,
+      );
+    this.#seen = log[committed - 1];
   };
 
   #pause(least: number): number {

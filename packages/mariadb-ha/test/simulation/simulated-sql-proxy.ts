@@ -66,6 +66,7 @@ interface Session {
     | undefined;
   state: 'idle' | 'pending' | 'busy';
   hasOpenWork: boolean;
+  hasReadAhead?: boolean;
   /** Ends the statement in flight. */
   end?: () => void;
   sentAt: number;
@@ -239,12 +240,15 @@ export class SimulatedSqlProxy {
 
   /** A transaction on a replica that is behind is given up at once, which the real session does after a wait. */
   #isCurrent(session: Session, link: NonNullable<Session['link']>): boolean {
-    if (session.role !== 'reads' || !needsBarrier(link.route) || link.barrier === 'passed') return true;
-    if (link.route.isBehind) session.hasOpenWork = false;
+    const isOnReplica = session.role === 'reads' && needsBarrier(link.route);
+    if (link.barrier === 'passed') session.hasReadAhead = isOnReplica;
+    if (link.barrier === 'passed' || (!isOnReplica && session.hasReadAhead !== true)) return true;
+    if (isOnReplica && link.route.isBehind) session.hasOpenWork = false;
     if (link.barrier === 'asked') return false;
     const { sentAt } = session;
     link.barrier = 'asked';
-    void this.#barrier.pass(link.route).then((hasPassed) => {
+    const passing = isOnReplica ? this.#barrier.pass(link.route) : this.#barrier.passBack(link.route);
+    void passing.then((hasPassed) => {
       if (session.sentAt !== sentAt) return;
       link.barrier = hasPassed ? 'passed' : undefined;
       if (hasPassed) this.#advance(session);

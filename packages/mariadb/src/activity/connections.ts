@@ -1,6 +1,6 @@
 /** Lists what a server's connections do, and works out who blocks whom. Pure. */
 import { defined } from '@holdfast/base';
-import { adminUser, isMigratorUser, migratorUser, serviceOf } from '../accounts.ts';
+import { adminUser, isMigratorUser, migratorUser, serviceOf, withoutSpread } from '../accounts.ts';
 import { AWAIT_SUBMISSION } from '../ledger-tables.ts';
 import { pausedStatement } from './lock-retry.ts';
 import { shapeInAnyMode, statementShape } from './statement-shape.ts';
@@ -136,9 +136,10 @@ function isShellMark({ type, name }: MetadataLock): boolean {
 
 /** @param locks those that the connection holds, which tell the users of one account apart */
 export function ownerOf(
-  { user, sql }: Pick<Process, 'user' | 'sql'>,
+  { user: account, sql }: Pick<Process, 'user' | 'sql'>,
   locks: readonly MetadataLock[] = [],
 ): Pick<ServerConnection, 'owner' | 'isInternal'> {
+  const user = withoutSpread(account);
   // The idle ledger waits in one long statement.
   if (user === migratorUser && sql === AWAIT_SUBMISSION) return { owner: 'holdfast', isInternal: true };
   if (isMigratorUser(user))

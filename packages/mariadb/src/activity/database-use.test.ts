@@ -20,15 +20,19 @@ test('connections are classified by what they wait for', () => {
   const look = [
     connection('', { command: 'Sleep' }),
     connection('', { command: 'Sleep', inTransaction: true }),
+    connection('/* list */ SELECT 1'),
+    connection('SELECT 2', { inTransaction: true }),
     connection('COMMIT'),
     connection('COMMIT', { state: 'Waiting for semi-sync ACK from slave' }),
   ];
-  assert.deepEqual(databaseUse([look, look], BEFORE, AFTER), {
-    connections: 4,
-    active: 2,
+  const { busiest: _, ...use } = databaseUse([look, look], BEFORE, AFTER);
+  assert.deepEqual(use, {
+    connections: 6,
+    active: 4,
     held: 1,
     committing: 1,
     acknowledging: 1,
+    reading: 1,
     locked: 3,
     statements: 200,
     commits: 10,

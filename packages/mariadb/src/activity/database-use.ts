@@ -36,6 +36,8 @@ export interface DatabaseUse {
    */
   readonly committing: number;
   readonly acknowledging: number;
+  /** How many were running a `SELECT` outside a transaction. */
+  readonly reading: number;
   /** How many connections were waiting for a row lock. */
   readonly locked: number;
   /** Statements per second, and COMMIT statements per second. An autocommitted write does not count as a COMMIT. */
@@ -56,6 +58,7 @@ export interface BusyStatement {
 
 const WAITS_FOR_REPLICA = /semi-?sync|ACK/i;
 const WAITS_FOR_DISK = /commit|group commit|updating status/i;
+const READS = /^[\s(]*(?:\/\*.*?\*\/\s*)?(?:select|with)\b/is;
 const ENDS_TRANSACTION = /^commit\b/i;
 /**
  * At a random sample, this fraction of the statements has run for at most this fraction of its duration. The median
@@ -83,6 +86,7 @@ export function databaseUse(
     held: average(samples.flat().filter((one) => one.inTransaction && !running.includes(one)).length),
     committing: average(committing.length),
     acknowledging: average(acknowledging.length),
+    reading: average(executing.filter((one) => !one.inTransaction && READS.test(one.statement)).length),
     locked: since('lockWaits') / 1000 / seconds,
     statements: since('statements') / seconds,
     commits: since('commits') / seconds,

@@ -283,6 +283,9 @@ export const service = group('run, image and more', {
     .describe(
       'With false, the service gets no SQL proxy, and a change of the primary closes its connections.',
     ),
+  spreadReads: trueOrFalse
+    .optional()
+    .describe('Whether replicas answer its plain reads at DATABASE_URL, with no stale answer.'),
   ledgerAccess: z
     .enum(['none', 'append', 'erase'], { error: 'none, append or erase' })
     .optional()

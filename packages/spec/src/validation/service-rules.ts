@@ -22,6 +22,7 @@ export function serviceFindings(app: App, spec: AppSpec): RuleFinding[] {
       return [
         ...checkProcess(service, written),
         ...checkAccess(service, written),
+        ...checkSpreading(app, service, written),
         ...checkHealth(service, written),
         ...checkStateful(service, written),
         ...checkAddressKey(app, service, written),
@@ -78,6 +79,23 @@ function checkAccess({ name, databaseAccount, changesSchema }: Service, written:
     ? ['databaseVariables', 'changesSchema']
     : ['databaseVariables'];
   return refused(written, ['services', name], keys, 'the service has databaseAccount: false');
+}
+
+function checkSpreading(app: App, service: Service, written: ServiceSpec): RuleFinding[] {
+  const obstacle = service.spreadReads === true ? whyNoSpreading(app, service) : undefined;
+  return obstacle === undefined ? [] : refused(written, pathOf(service), ['spreadReads'], obstacle);
+}
+
+/** A single server is no obstacle, so that one file can serve for development and production. */
+function whyNoSpreading(app: App, service: Service): string | undefined {
+  const { database } = app;
+  if (database === undefined || database.topology === 'external')
+    return 'it needs a database that Holdfast runs';
+  if (!hasSqlProxy(app, service))
+    return 'it needs a database account and the SQL proxy (databaseAccount, databaseProxy)';
+  return database.isMultiPrimary === true
+    ? 'with database.writers: all, the sessions already use all servers'
+    : undefined;
 }
 
 function checkHealth(service: Service, written: ServiceSpec): RuleFinding[] {

@@ -30,13 +30,18 @@ export interface FirstReading extends Reported {
 
 /** It changes only `ROW_COUNT()`, to -1. */
 export async function readResults({ server, state }: Placement): Promise<FirstReading> {
+  const reported = await reportedBy(server);
+  state.results.onReport(reported);
+  return reported;
+}
+
+export async function reportedBy(server: ServerConnection): Promise<FirstReading> {
   const values = ((await server.row(READ_RESULTS))[0] ?? '').split('\0').values();
   const next = (): string => values.next().value ?? '';
   const counts = { rowCount: Number(next()), foundRows: Number(next()), insertId: next(), lastGtid: next() };
   const warnings = { count: Number(next()), errors: Number(next()), characterSet: next() };
   const rows = warnings.count === 0 ? [] : await server.rows('SHOW WARNINGS LIMIT 65535');
   const reported = { ...counts, warnings: { ...warnings, rows } };
-  state.results.onReport(reported);
   return { ...reported, timestamp: next(), collationOfDatabase: `_latin1'${next()}'` };
 }
 

@@ -103,7 +103,7 @@ function valuesOf(variables: Variables | undefined, next: Defaults): Literals {
   return variables === undefined ? new Map() : valuesToSet(variables, next);
 }
 
-async function setValues(server: ServerConnection, values: Literals, next?: Defaults): Promise<void> {
+export async function setValues(server: ServerConnection, values: Literals, next?: Defaults): Promise<void> {
   if (values.size > 0) await Promise.all(setSql(values, next?.collations).map((sql) => server.query(sql)));
 }
 

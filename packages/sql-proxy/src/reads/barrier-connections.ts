@@ -1,8 +1,8 @@
 /** Puts the read barrier's questions to the servers, over one connection of the proxy's own to each. */
-import type { Passwords } from '../client-login.ts';
 import type { Login } from '../protocol/handshake.ts';
 import type { Route } from '../routing/route-table.ts';
 import type { ServerConnection } from '../server-connection.ts';
+import { awaitPendingCommits } from './pending-commits.ts';
 import { includesPosition, isPosition } from './positions.ts';
 import type { BarrierServers } from './read-barrier.ts';
 
@@ -25,8 +25,8 @@ interface Channel {
 }
 
 export interface BarrierConnectionsHost {
-  readonly passwords: Passwords;
   connect(route: Route): ServerConnection;
+  logIn(server: ServerConnection, login: Login): Promise<Buffer>;
 }
 
 export class BarrierConnections implements BarrierServers {
@@ -62,6 +62,11 @@ export class BarrierConnections implements BarrierServers {
     return includesPosition(channel.applied, position);
   }
 
+  async settle(primary: Route): Promise<boolean> {
+    const { server, isGalera } = this.#use(primary);
+    return (await isGalera) ? this.catchUp(primary, '') : awaitPendingCommits(server);
+  }
+
   abandon(route: Route): void {
     const channel = this.#channels.get(route);
     this.#channels.delete(route);
@@ -82,14 +87,13 @@ export class BarrierConnections implements BarrierServers {
 
   #open(route: Route): Channel {
     const { login } = this;
-    const [password] = this.#host.passwords(login?.user ?? '');
-    if (login === undefined || password === undefined) throw new Error('there is no account to ask with');
+    if (login === undefined) throw new Error('there is no account to ask with');
     const server = this.#host.connect(route);
     const forget = (): void => {
       if (this.#channels.get(route)?.server === server) this.abandon(route);
     };
-    const isGalera = server
-      .logIn({ ...login, database: '' }, password)
+    const isGalera = this.#host
+      .logIn(server, { ...login, database: '' })
       .then(async () => (await server.row('SELECT @@wsrep_on + 0 LIMIT 1'))[0] === '1');
     isGalera.catch(forget);
     server.onLost = forget;

@@ -13,6 +13,8 @@ export const BARRIER_TIMING = {
   patience: 250,
   /** The pause before a replica that is behind is tried again, without a session. */
   retry: 1_000,
+  /** The pause after the primary has refused a question. */
+  refused: 50,
 } as const;
 
 /** The questions to the servers. Each rejects if its server cannot answer. */
@@ -22,6 +24,8 @@ export interface BarrierServers {
   position(primary: Route): Promise<string>;
   /** Returns whether the server has reached the position within a limited time. A Galera server needs none. */
   catchUp(route: Route, position: string): Promise<boolean>;
+  /** Returns whether the primary has, within a limited time, committed whatever a replica may have shown before. */
+  settle(primary: Route): Promise<boolean>;
   /** Makes the open questions to a server fail. */
   abandon(route: Route): void;
 }
@@ -31,6 +35,7 @@ export class ReadBarrier {
   readonly #servers: BarrierServers;
   readonly #position = new SharedQuestion(() => this.#askPrimary());
   readonly #catchUps = new WeakMap<Route, SharedQuestion<boolean>>();
+  readonly #settlings = new WeakMap<Route, SharedQuestion<boolean>>();
   readonly #retried = new WeakSet<Route>();
   /** The primary's last answer, which is also valid for every read that got an earlier one. */
   #latest = '';
@@ -52,6 +57,22 @@ export class ReadBarrier {
     return this.#catchUps
       .getOrInsertComputed(route, () => new SharedQuestion(() => this.#catchUp(route)))
       .ask();
+  }
+
+  /** Returns whether a session that has read on a replica may now read on the primary, without seeing an older value. */
+  passBack(primary: Route): Promise<boolean> {
+    return this.#settlings
+      .getOrInsertComputed(primary, () => new SharedQuestion(() => this.#settle(primary)))
+      .ask();
+  }
+
+  async #settle(primary: Route): Promise<boolean> {
+    try {
+      return await this.#servers.settle(primary);
+    } catch {
+      await sleep(BARRIER_TIMING.refused);
+      return false;
+    }
   }
 
   /** Called when the routes may have changed. A primary that hangs must not hold up the question to its successor. */

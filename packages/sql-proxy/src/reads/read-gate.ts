@@ -3,6 +3,8 @@ import { keepingResults, REQUEST_REPORT, type Placement } from '../moving/keep-r
 import { COMMAND } from '../protocol/packets.ts';
 import type { ClientCommand } from '../read-command.ts';
 import { needsBarrier, type Route } from '../routing/route-table.ts';
+import type { ServerConnection } from '../server-connection.ts';
+import type { SessionState } from '../state/session-state.ts';
 import type { Statement } from '../state/statement-traits.ts';
 import { BARRIER_TIMING } from './read-barrier.ts';
 
@@ -67,7 +69,8 @@ export class ReadGate {
     const passage = this.#passage;
     if (passage === undefined) return;
     passage.hasCheckedSnapshot = true;
-    if (await keepingResults(placement, () => hasSnapshot(placement))) passage.state = 'passed';
+    if (await keepingResults(placement, () => hasSnapshot(placement.server, placement.state)))
+      passage.state = 'passed';
   }
 
   #ask(passage: Passage): void {
@@ -82,20 +85,21 @@ export class ReadGate {
   }
 }
 
-async function hasSnapshot({ server, state }: Placement): Promise<boolean> {
+/** @param state the session's, if this is the connection that has it */
+export async function hasSnapshot(server: ServerConnection, state?: SessionState): Promise<boolean> {
   const [{ result }, [isolation]] = await Promise.all([
     server.query(REQUEST_REPORT),
     server.row("SELECT CAST(@@tx_isolation = 'REPEATABLE-READ' AS BINARY) LIMIT 1"),
   ]);
   if (result.report === undefined) return false;
-  state.onReport(result.report, false);
+  state?.onReport(result.report, false);
   const { readsOnlySnapshot = false, characteristics = '' } = result.report;
   const own = /ISOLATION LEVEL (\w+)/.exec(characteristics)?.[1];
   return readsOnlySnapshot && (own === undefined ? isolation === '1' : own === 'REPEATABLE');
 }
 
 /** A `PREPARE` counts, because its table may be new. */
-function mayRead({ code, traits }: ClientCommand): boolean {
+export function mayRead({ code, traits }: ClientCommand): boolean {
   return traits?.statements.some(mayReadData) ?? (code === COMMAND.prepare || code === COMMAND.fieldList);
 }
 

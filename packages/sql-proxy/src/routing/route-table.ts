@@ -18,7 +18,11 @@ export interface Route {
   askedAt: number | undefined;
   /** After a failed connection, no new one is tried before this time. */
   retryAt: number;
+  /** The same for the account that spreads reads. */
+  refusesSpreadUntil: number;
   sessions: number;
+  /** How many of the clients' commands it has. */
+  running: number;
   /** It has not passed the read barrier in time. */
   isBehind: boolean;
 }
@@ -31,7 +35,9 @@ export function newRoute(host: string, update?: RoutingUpdate): Route {
     confirmedUntil: 0,
     askedAt: undefined,
     retryAt: 0,
+    refusesSpreadUntil: 0,
     sessions: 0,
+    running: 0,
     isBehind: false,
   };
 }

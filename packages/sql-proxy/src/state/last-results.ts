@@ -47,6 +47,29 @@ export class LastResults {
     return this.#lost.has(result);
   }
 
+  get mayHaveWarnings(): boolean {
+    return this.#changed.has('warnings') || this.missing.has('warnings') || this.values.warnings.count > 0;
+  }
+
+  /**
+   * Replaces results that have just been reported by those of a read on a replica.
+   * @param theirs undefined if the replica is lost
+   */
+  adopt(theirs: Reported | undefined, results: ReadonlySet<Result>): void {
+    const { foundRows, warnings } = theirs ?? { foundRows: 0, warnings: NO_WARNINGS };
+    if (results.has('rowCount')) this.rowCount = -1;
+    this.values = {
+      ...this.values,
+      rowCount: this.rowCount,
+      ...(results.has('foundRows') && { foundRows }),
+      ...(results.has('warnings') && { warnings }),
+    };
+    for (const result of results) {
+      this.#regain(result);
+      if (theirs === undefined && result !== 'rowCount') this.#lose(result);
+    }
+  }
+
   onSent({ statements }: Traits): void {
     this.#hasRun = true;
     const mayInsert = ({ kind, piece }: Statement): boolean =>

@@ -28,6 +28,10 @@ export class PreparedStatement implements Preparation {
   readonly settings: SettingsAt | undefined;
   /** What those settings came to on a server that could not prepare it, for another attempt. */
   parsing: Literals | undefined;
+  /** The session's `parsingRevision` when it was prepared. */
+  parsingRevision = 0;
+  /** It counts the executions with types, of which a connection may have missed some. */
+  typesRevision = 0;
   readonly #parameters: number;
   /** A client such as PHP's mysqli sends the parameters' types only once. */
   #types: Buffer | undefined;
@@ -54,6 +58,7 @@ export class PreparedStatement implements Preparation {
   noteTypes(command: Buffer): boolean {
     const { flagAt, flag, typesAt } = this.#layout(command);
     if (((command[flagAt] ?? 0) & flag) === 0) return false;
+    this.typesRevision += 1;
     this.#types ??= Buffer.alloc(2 * this.#parameters);
     command.copy(this.#types, 0, Math.min(typesAt, command.length), typesAt + this.#types.length);
     return true;

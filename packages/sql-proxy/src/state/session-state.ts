@@ -28,6 +28,8 @@ export type Loss =
 /** Outside a transaction, these have no effect beyond the session. */
 const REPEATABLE = new Set<StatementKind>(['setting', 'next-transaction', 'begin', 'commit', 'rollback']);
 const SETS_VARIABLES = new Set<StatementKind>(['setting', 'other-setting', 'program']);
+/** A name in quotes is masked. */
+const MAY_CHANGE_PARSING = /^use|names|char|collation|_mode|[`"]/;
 const LASTING_STATUS =
   STATUS.inTransaction |
   STATUS.autocommit |
@@ -59,6 +61,8 @@ export class SessionState {
   held: string | undefined;
   /** `exact` if the last report and the changes since are all of the state. With `parsing`, they still give the settings that parse a statement. */
   knowledge: 'exact' | 'parsing' | 'none' = 'exact';
+  /** It grows whenever the settings that parse a statement may have changed. */
+  parsingRevision = 0;
   /** Statements have run since the last report, so stored code may have left something. It stays set across a crash. */
   hasRun = false;
   /** The server has reported a change that may be a temporary table or a `PREPARE`. */
@@ -93,6 +97,11 @@ export class SessionState {
     return stillHolds || this.unfinished.size > 0 || (this.isInTransaction && !this.isRolledBack);
   }
 
+  /** A change of the user would keep what these variables have set. */
+  get isClearable(): boolean {
+    return this.named.size < MOST_NAMES && !VOLATILE.some((name) => this.named.has(name));
+  }
+
   /** Whether the last snapshot still is the whole state. */
   get isCurrent(): boolean {
     return !this.hasRun && this.settings.variables !== undefined && this.settings.changes.length === 0;
@@ -116,6 +125,7 @@ export class SessionState {
       parameters,
       this.parsing,
     );
+    statement.parsingRevision = this.parsingRevision;
     this.statements.set(statement.id, statement);
     this.#statementBytes += statement.sql.length;
     return statement;
@@ -161,6 +171,7 @@ export class SessionState {
     if (isAlwaysReported === true) this.expectFalseReport();
     this.mayHaveHandlers ||= !isDml({ kind }) && code.includes('handler');
     if (!SETS_VARIABLES.has(kind)) return;
+    if (kind !== 'setting' || MAY_CHANGE_PARSING.test(code)) this.parsingRevision += 1;
     for (const name of variablesIn({ sql, code })) if (this.named.size < MOST_NAMES) this.named.add(name);
     if (kind !== 'setting' || this.named.size >= MOST_NAMES) this.#suspect('none');
   }

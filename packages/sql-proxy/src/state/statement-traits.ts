@@ -122,13 +122,17 @@ function analyse(sql: string, hasEscapes: boolean): Traits {
   return { statements, isSuspect: statements.some(isSuspect), reads: readsOf(statements) };
 }
 
-/** Returns whether the server may find other ends of strings than the lexer, and so code that matters. */
-function mayBeMisread(sql: string, pieces: readonly Piece[]): boolean {
+/** Returns whether the server may find other ends of strings than the lexer. */
+export function hasAmbiguousStrings(sql: string, pieces: readonly Piece[]): boolean {
   const mayChangeMode = pieces.slice(0, -1).some(({ code }) => code.startsWith('set'));
   // With `ANSI_QUOTES`, double quotes enclose a name, in which a backslash is no escape.
   const mayBeName = sql.includes('\\"') && pieces.some(({ code }) => code.includes('"'));
-  const isAmbiguous = mayBeName || AMBIGUOUS_BYTES.test(sql) || (mayChangeMode && sql.includes('\\'));
-  return isAmbiguous && /;\s*\S|_lock|:=|\binto\s*@/i.test(sql);
+  return mayBeName || AMBIGUOUS_BYTES.test(sql) || (mayChangeMode && sql.includes('\\'));
+}
+
+/** Returns whether code that matters may be taken for a string. */
+function mayBeMisread(sql: string, pieces: readonly Piece[]): boolean {
+  return hasAmbiguousStrings(sql, pieces) && /;\s*\S|_lock|:=|\binto\s*@/i.test(sql);
 }
 
 function statementOf(piece: Piece): Statement {

@@ -27,6 +27,8 @@ export interface Figures {
   time: number;
   /** The number of executions by `bucketOf` their duration. */
   readonly buckets: Record<string, number>;
+  /** With `spreadReads`, the number of executions by `Place`. */
+  places?: Record<string, number> | undefined;
   /** The latest one. */
   examination?: Examination | undefined;
 }
@@ -58,14 +60,20 @@ export function noFigures(): Figures {
 /** @param parts the oldest first */
 export function sumOf(parts: readonly Figures[]): Figures {
   const sum = noFigures();
-  for (const { count, time, buckets, examination } of parts) {
+  for (const { count, time, buckets, places = {}, examination } of parts) {
     sum.count += count;
     sum.time += time;
     sum.examination = examination ?? sum.examination;
     for (const bucket of Object.keys(buckets))
       sum.buckets[bucket] = (sum.buckets[bucket] ?? 0) + (buckets[bucket] ?? 0);
+    for (const [place, executions] of Object.entries(places)) addPlace(sum, place, executions);
   }
   return sum;
+}
+
+export function addPlace(figures: Figures, place: string, executions: number): void {
+  figures.places ??= {};
+  figures.places[place] = (figures.places[place] ?? 0) + executions;
 }
 
 /** Returns it in ms, or 0 without executions. */

@@ -1,6 +1,7 @@
 /** Ranks statements by their total time, and finds those that a release has added or slowed down. Pure. */
 import { defined, shortDigest } from '@holdfast/base';
 import { total } from '@holdfast/base/metrics';
+import { REASONS } from '../spreading/places.ts';
 import { percentileOf, sumOf, type Figures, type PlanStep } from './query-figures.ts';
 import type { Period, QueryStore, StoredStatement } from './query-store.ts';
 import { isSlowedDown, typicalSlowdown, type Comparison } from './slowdown.ts';
@@ -26,6 +27,15 @@ export interface RankedQuery extends Performance {
   /** The text without its values. */
   readonly statement: string;
   readonly change?: Change;
+  /** Set for a service with `spreadReads`. */
+  readonly spread?: Spread;
+}
+
+export interface Spread {
+  /** The percentage of the executions. */
+  readonly onReplicas: number;
+  /** Why most of the others have run on the primary. */
+  readonly reason?: string;
 }
 
 /** What the service's last release has done to a statement. */
@@ -104,7 +114,16 @@ function describe(stored: StoredStatement, recent: readonly Period[], change?: C
     version,
     statement: shape,
     ...performanceOf(figures),
-    ...defined({ change }),
+    ...defined({ change, spread: figures.places && spreadOf(figures.places) }),
+  };
+}
+
+function spreadOf({ replica = 0, ...reasons }: Record<string, number>): Spread {
+  const [[most] = []] = Object.entries(reasons).toSorted(([, a], [, b]) => b - a);
+  const [, reason] = Object.entries(REASONS).find(([key]) => key === most) ?? [];
+  return {
+    onReplicas: Math.round((100 * replica) / (replica + total(Object.values(reasons)))),
+    ...defined({ reason }),
   };
 }
 

@@ -4,6 +4,7 @@ import type { ClientCommand } from '../read-command.ts';
 import { HEADER, STATUS } from '../protocol/packets.ts';
 import type { SessionView } from '../session-host.ts';
 import {
+  addPlace,
   bucketOf,
   noFigures,
   type Examination,
@@ -80,6 +81,7 @@ export class StatementRecorder {
     counted.count += weight;
     counted.time += ms * weight;
     counted.buckets[bucket] = (counted.buckets[bucket] ?? 0) + weight;
+    if (session.place !== undefined) addPlace(counted, session.place, weight);
     if (!hasFailed && this.#mayExamine(key, now))
       this.#examine(key, counted, this.#options.examine(session, command, ms), now);
   }
@@ -152,13 +154,14 @@ export class StatementRecorder {
     this.#noteChanges(counted, now);
     const reports = [...Map.groupBy(counted.values(), ({ service }) => service)].map(
       async ([service, own]) => {
-        const statements = own.map(({ version, shape, count, time, buckets, examination }) => {
+        const statements = own.map(({ version, shape, count, time, buckets, places, examination }) => {
           return {
             version,
             shape: Buffer.from(shape, 'latin1').toString(),
             count,
             time,
             buckets,
+            places,
             examination,
           };
         });

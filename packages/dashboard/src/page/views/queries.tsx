@@ -112,7 +112,7 @@ function Table({ queries, open, setOpen }: TableProps): VNode {
                   </button>
                   <p class="origin dim">
                     {change && <State state={change.kind} />}
-                    {[service, version && `version ${version}`].filter(Boolean).join(' · ')}
+                    {[service, version && `version ${version}`, query.spreadText].filter(Boolean).join(' · ')}
                   </p>
                   <ChangeText query={query} />
                 </th>

@@ -9,6 +9,7 @@ export type Limit =
   | { readonly kind: 'standby'; readonly waiting: number }
   | { readonly kind: 'row-locks'; readonly waiting: number }
   | { readonly kind: 'slow-statement'; readonly statement: string; readonly time: number }
+  | { readonly kind: 'reads'; readonly share: number }
   | { readonly kind: 'connections'; readonly connections: number }
   | { readonly kind: 'one-processor'; readonly service: string }
   | {
@@ -68,6 +69,11 @@ export function describeLimit(limit: Limit): LimitDescription {
       return {
         name: `a slow statement (${Math.round(limit.time)} ms)`,
         advice: `Check its plan with EXPLAIN; usually an index is missing: ${limit.statement}`,
+      };
+    case 'reads':
+      return {
+        name: 'the CPU time that the primary needs for reads',
+        advice: `${Math.round(100 * limit.share)} % of its work is reading. Let replicas do that, with services.NAME.spreadReads: true and topology replication or galera. If they already do, add servers, and see what stays: holdfast database queries`,
       };
     case 'connections':
       return {

@@ -25,6 +25,7 @@ const database: DatabaseUse = {
   held: 0,
   committing: 0,
   acknowledging: 0,
+  reading: 0,
   locked: 0,
   statements: 500,
   commits: 50,
@@ -68,6 +69,12 @@ const scan = { statement: 'SELECT * FROM item WHERE name = ?', active: 18, time:
 const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
   'redo-log': [['commits wait for the disk', { parts: quiet, database: { active: 20, committing: 15 } }]],
   standby: [['commits wait for the standby', { parts: quiet, database: { active: 20, acknowledging: 15 } }]],
+  reads: [
+    [
+      'the primary computes reads, and gets less CPU than the machine has',
+      { parts: [part('shop-1', 0.2), part('database', 0.5, 18)], database: { active: 19, reading: 17 } },
+    ],
+  ],
   'max-connections': [['the server refuses connections', { parts: quiet, database: { refused: 3 } }]],
   connections: [
     ['all connections are at work', { parts: quiet, database: { active: 19 } }],

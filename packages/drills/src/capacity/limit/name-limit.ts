@@ -79,7 +79,9 @@ function whatHolds(observed: Missed, database: DatabaseUse): Limit | undefined {
   if (locked >= MOST * active && locked >= 1) return { kind: 'row-locks', waiting: locked };
   // When CPU is short everything is slow, so a statement is blamed only if it is what uses the CPU.
   if (active >= held && isComputing(observed, database))
-    return isDatabaseBusiest(observed) ? slowStatement(database, SLOW_COMPUTING) : undefined;
+    return isDatabaseBusiest(observed)
+      ? (slowStatement(database, SLOW_COMPUTING) ?? ofReads(observed, database))
+      : undefined;
   if (acknowledging > MOST * active) return { kind: 'standby', waiting: acknowledging };
   const slow = slowStatement(database, SLOW_SHARE * observed.target.within);
   return ofCommits(database) ?? slow ?? ofConnections(database);
@@ -89,6 +91,12 @@ function whatHolds(observed: Missed, database: DatabaseUse): Limit | undefined {
 function isComputing({ machine }: StageObservation, { active }: DatabaseUse): boolean {
   const servers = machine?.parts.filter(isDatabase) ?? [];
   return servers.reduce((sum, { wanted }) => sum + wanted, 0) >= MOST * active;
+}
+
+/** Replicas add CPUs only if they have their own, which those on a saturated machine do not. */
+function ofReads({ machine }: StageObservation, { active, reading }: DatabaseUse): Limit | undefined {
+  const sharesCpus = machine === undefined || (machine.node === undefined && isShort(machine));
+  return !sharesCpus && reading > MOST * active ? { kind: 'reads', share: reading / active } : undefined;
 }
 
 function ofCommits({ active, committing, commits }: DatabaseUse): Limit | undefined {

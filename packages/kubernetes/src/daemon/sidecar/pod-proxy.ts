@@ -15,7 +15,17 @@ const clock = (): number => performance.now();
 
 /** Listens until the signal is aborted. */
 export async function serveSqlProxy(
-  { direct, anyAgent, primaryWait, service, revision, hasStatistics, hostPort, logins }: SqlProxySettings,
+  {
+    direct,
+    anyAgent,
+    primaryWait,
+    service,
+    revision,
+    hasStatistics,
+    spreadsReads,
+    hostPort,
+    logins,
+  }: SqlProxySettings,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
@@ -35,6 +45,7 @@ export async function serveSqlProxy(
     passwords: Object.assign((user: string) => hashes.get(user) ?? [], { account: direct.user }),
     isEncrypted: true,
     primaryWait: () => primaryWait,
+    spreadsReads: () => spreadsReads,
     statistics: {
       isOn: () => hasStatistics,
       version: revision.slice(0, VERSION_LENGTH),

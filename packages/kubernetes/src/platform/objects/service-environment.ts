@@ -146,6 +146,7 @@ export function proxyVariables(app: App, service: Service): EnvVar[] {
         ...(password === undefined ? [] : [secretVariable(`HOLDFAST_PASSWORD_${index}`, password)]),
       ]),
     ...(primaryWait === undefined ? [] : [{ name: 'HOLDFAST_PRIMARY_WAIT', value: `${primaryWait}ms` }]),
+    ...(service.spreadReads === true ? [{ name: 'HOLDFAST_SPREAD_READS', value: 'on' }] : []),
     ...(queryStatistics === false ? [{ name: 'HOLDFAST_QUERY_STATISTICS', value: 'off' }] : []),
   ];
 }

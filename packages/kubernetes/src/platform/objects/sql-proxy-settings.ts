@@ -20,6 +20,7 @@ export interface SqlProxySettings {
   readonly service: string;
   readonly revision: string;
   readonly hasStatistics: boolean;
+  readonly spreadsReads: boolean;
   /** The port of `database.hostNames`. */
   readonly hostPort: number | undefined;
   /** The passwords of `database.logins`, by user. */
@@ -40,6 +41,7 @@ export function sqlProxySettings(env: Environment): SqlProxySettings {
         .map((name) => [env[name] ?? '', env[name.replace('LOGIN', 'PASSWORD')] ?? '']),
     ),
     hasStatistics: env['HOLDFAST_QUERY_STATISTICS'] !== 'off',
+    spreadsReads: env['HOLDFAST_SPREAD_READS'] === 'on',
     revision: env['HOLDFAST_REVISION'] ?? '',
   };
 }

@@ -36,6 +36,7 @@ import { backupFiles, KEY_SEED } from './backup-files.ts';
 import { isCommandRunning } from './one-off-commands.ts';
 import { formerSeeds, readState } from './machine-state.ts';
 import { requestStop } from './stopped-services.ts';
+import { serverSocket } from '../database/sql-proxy-control.ts';
 
 /** How long instances may take to drain and exit, in ms. */
 const STOP = { interval: 100, timeout: 600_000 };
@@ -55,7 +56,7 @@ export function machineInstallation(
   const single = new LocalServer({
     id: DATABASE,
     folder: state.database,
-    socketPath: join(state.sockets, `${DATABASE}.sock`),
+    socketPath: serverSocket(state),
     searchPath: env['PATH'] ?? '',
     admin: () => account(adminUser),
     role: SINGLE_SERVER,

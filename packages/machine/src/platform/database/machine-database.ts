@@ -55,6 +55,7 @@ import type { StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import { MachineSqlProxy, type ResolvedSqlProxy } from './machine-sql-proxy.ts';
 import { withoutProxy } from './lost-proxy.ts';
+import { serverSocket } from './sql-proxy-control.ts';
 
 /** The database of a resolved application. It contains passwords. */
 export type ResolvedDatabase =
@@ -354,7 +355,7 @@ export class MachineDatabase {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
       process,
-      place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
+      place: { folder: state.database, socketPath: serverSocket(state), searchPath },
       desired: () => this.#desired(),
       beforeStart: async () => {
         if ((await this.#record.read())?.isAccepted === true) onAccepted();

@@ -2,7 +2,7 @@
  * Resolves an application's database on a machine: its servers and ports, its accounts, and the URLs for the services.
  */
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { defined, nonEmpty, UserError } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
 import { hostAndPort } from '@holdfast/base/network';
@@ -62,7 +62,7 @@ import { installedSeries } from './machine-preflight.ts';
 import { serverIds } from './member-processes.ts';
 import type { ResolvedSqlProxy } from './machine-sql-proxy.ts';
 import { serviceUrls, type ServiceUrls } from './service-urls.ts';
-import type { ProxyPorts, ProxyTarget } from './sql-proxy-control.ts';
+import { serverSocket, type ProxyPorts, type ProxyTarget } from './sql-proxy-control.ts';
 
 const HOST = '127.0.0.1';
 
@@ -137,7 +137,10 @@ async function singleServer(
       upgradeTo: own.upgradeTo,
       ...archiveOptions(app, isArchived),
       accounts,
-      sqlProxy: await sqlProxyOf({ app, ports, table }, own, { port }),
+      sqlProxy: await sqlProxyOf({ app, ports, table }, own, {
+        servers: { port },
+        sockets: { [port]: socketForProxy(context.state) },
+      }),
     },
     ...urlsFor(app, accounts, { writes: port, migrator: port }),
   };
@@ -197,17 +200,24 @@ async function severalServers(
       readPort,
       primaryPort,
       sqlProxy: await sqlProxyOf({ app, ...kept }, own, {
-        agentPorts: members.map(({ agentPort }) => agentPort),
+        servers: { agentPorts: members.map(({ agentPort }) => agentPort) },
+        sockets: Object.fromEntries(members.map(({ id, port }) => [port, socketForProxy(context.state, id)])),
       }),
     },
     ...urlsFor(app, accounts, { writes: writePort, migrator: migratorPort, reads: readPort }),
   };
 }
 
+/** The proxy runs in the state folder, which may be moved. */
+function socketForProxy(state: StateFolder, member?: string): string {
+  const socket = serverSocket(state, member);
+  return socket.startsWith(`${state.root}/`) ? relative(state.root, socket) : socket;
+}
+
 async function sqlProxyOf(
   { app, ...kept }: Pick<ResolveDatabaseInput, 'app' | 'ports' | 'table'>,
   { name, primaryWait = PRIMARY_WAIT, queryStatistics }: ManagedDatabase,
-  servers: ProxyTarget['servers'],
+  servers: Pick<ProxyTarget, 'servers' | 'sockets'>,
 ): Promise<ResolvedSqlProxy> {
   const ports = {
     writes: await portOf(SQL_PROXY, 'port', kept),
@@ -215,7 +225,14 @@ async function sqlProxyOf(
     primary: await portOf(SQL_PROXY, 'primaryPort', kept),
   };
   const isUsed = app.services.some((service) => hasSqlProxy(app, service));
-  return { isUsed, database: name, ports, target: { primaryWait, servers, ...defined({ queryStatistics }) } };
+  const spreading = app.services.filter(({ spreadReads }) => spreadReads).map((service) => service.name);
+  const target = {
+    primaryWait,
+    ...servers,
+    ...defined({ queryStatistics }),
+    ...(spreading.length > 0 && { spreading }),
+  };
+  return { isUsed, database: name, ports, target };
 }
 
 async function accountsOf(

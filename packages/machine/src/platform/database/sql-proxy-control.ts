@@ -4,6 +4,7 @@ import { client, overHttp, type Remote } from '@holdfast/base/calls';
 import type { ProxyCounts } from '@holdfast/sql-proxy';
 import type { Role } from '@holdfast/sql-proxy/agent';
 import type { QueryRanking, RankingRequest } from '@holdfast/sql-proxy/statistics';
+import { DATABASE } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 
 export type ProxyPorts = Readonly<Record<Role, number>>;
@@ -13,7 +14,11 @@ export interface ProxyTarget {
   /** `database.primaryWait`, in ms. */
   readonly primaryWait: number;
   readonly queryStatistics?: false;
+  /** The services with `spreadReads`, if there are any. */
+  readonly spreading?: readonly string[];
   readonly servers: { readonly port: number } | { readonly agentPorts: readonly number[] };
+  /** The servers' Unix sockets by their ports. One inside the state folder is relative to that. */
+  readonly sockets: Readonly<Record<number, string>>;
 }
 
 /** The process gets this as JSON in `START_VARIABLE`. It has no secrets. */
@@ -35,13 +40,18 @@ export interface ProxyControl {
   /** See `SqlProxy.probe`. */
   probe(): Promise<void>;
   counts(): ProxyCounts;
-  /** Returns the instance behind each of its connections to a server, by that connection's port. */
+  /** Returns the instance behind each of its connections to a server, by `PORT/ID` of the server and the connection. */
   instances(): Record<string, string>;
   queries(request: RankingRequest, schemaChangedAt: number): Promise<QueryRanking>;
 }
 
 export function sqlProxySocket({ sockets }: StateFolder): string {
   return join(sockets, 'sql.sock');
+}
+
+/** @param member the server's id, unless it is a single one, which has no agent */
+export function serverSocket({ sockets }: StateFolder, member?: string): string {
+  return member === undefined ? join(sockets, `${DATABASE}.sock`) : join(sockets, member, 'mariadb.sock');
 }
 
 export function sqlProxyControl(state: StateFolder, signal: AbortSignal): Remote<ProxyControl> {

@@ -1,0 +1,113 @@
+/** A client that gets the connection of another cannot tell that from a new one. */
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, test } from 'node:test';
+import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
+import { until } from '@holdfast/testing/command';
+import { inSoak } from '@holdfast/testing/soak';
+import { ServerConnection } from '../src/server-connection.ts';
+import { Differential } from './differential.ts';
+import { followingScripts } from './habits.ts';
+import { ACCOUNT, ProxiedServer } from './proxied-server.ts';
+import { describe, RawClient, type ClientOptions } from './raw-client.ts';
+
+const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const SESSIONS = Number(process.env['HOLDFAST_SESSIONS'] ?? inSoak(1_000, 40));
+
+let proxied: ProxiedServer;
+let differential: Differential;
+before(async () => {
+  const options = ['--log-bin=binlog', '--binlog-format=ROW', '--log-bin-trust-function-creators'];
+  proxied = await ProxiedServer.start([...options, '--sync-binlog=0', '--debug-no-sync']);
+  proxied.frozenAt = performance.now();
+});
+after(() => proxied.close());
+beforeEach(async () => {
+  for (const session of proxied.proxy.sessions) session.close();
+  differential = await new Differential(proxied).createSchema(true);
+});
+
+/** Returns the server's id of a connection that has just become a spare one. */
+async function leaveSpare(options?: ClientOptions, sql = 'DO 0'): Promise<string> {
+  await proxied.churn();
+  const client = await proxied.open(options);
+  const id = await client.value('SELECT CONNECTION_ID()');
+  await client.query(sql);
+  await client.quit();
+  return id;
+}
+
+test('generated sessions get equal answers on the connections of other generated sessions', async (t) => {
+  assert.ifError(await differential.search(followingScripts(), { seed, numRuns: SESSIONS }));
+  t.diagnostic(JSON.stringify(differential.total));
+  assert.ok(differential.total.reused > SESSIONS / 2);
+});
+
+test('a proxy that only rolls a connection back is caught', async (t) => {
+  const logIn = Reflect.get(ServerConnection.prototype, 'logIn');
+  t.mock.method(
+    ServerConnection.prototype,
+    'logIn',
+    async function (this: ServerConnection, ...login: Parameters<typeof logIn>) {
+      if (!this.isLoggedIn) return logIn.apply(this, login);
+      await this.query('UNLOCK TABLES');
+      await this.query('ROLLBACK').catch(() => this.cut('it is in an XA transaction'));
+      return (await this.query('DO 0')).bytes.subarray(4);
+    },
+  );
+  const difference = await differential.search(followingScripts(), {
+    seed,
+    numRuns: 200,
+    endOnFailure: true,
+  });
+  assert.match(String(difference), /proxied:/);
+});
+
+test("it has what a login's capabilities and init_connect give, and none of the last results", async (t) => {
+  t.after(() => proxied.admin.query("SET GLOBAL init_connect = '', GLOBAL interactive_timeout = DEFAULT"));
+  await proxied.admin.query("SET GLOBAL init_connect = 'SET @greeted = 1', GLOBAL interactive_timeout = 77");
+  const options = { capabilities: (1 << 8) | (1 << 10) };
+  const id = await leaveSpare(options, "SELECT 'a' + 1 FROM seq_1_to_9");
+  const client = await proxied.open(options);
+  assert.equal(
+    await client.value("SELECT CONCAT_WS(' ', FOUND_ROWS(), @@warning_count, CONNECTION_ID())"),
+    `0 0 ${id}`,
+  );
+  const direct = await RawClient.open(proxied.server.port, ACCOUNT, options);
+  const sql =
+    'SELECT @greeted, @@sql_mode, @@wait_timeout, @@collation_database, @@collation_connection, DATABASE()';
+  assert.equal(describe(await client.query(sql)), describe(await direct.query(sql)));
+  direct.close();
+});
+
+test('its locks end when its client leaves, and it is closed if nobody takes it', async () => {
+  await leaveSpare({}, "DO GET_LOCK('left', 0)");
+  assert.deepEqual((await proxied.admin.query("SELECT GET_LOCK('left', 100) AS has"))[0], [{ has: 1 }]);
+  assert.equal(proxied.proxy.spares.size, 1);
+  proxied.skipped += 1_000;
+  await until('it is closed', async () => (await proxied.running()).length === 0);
+});
+
+test('another account or driver gets a new one', async () => {
+  const id = await leaveSpare();
+  const [service = ACCOUNT] = testAccounts.services;
+  for (const open of [
+    () => RawClient.open(proxied.port, service),
+    () => proxied.open({ deprecatesEof: true }),
+  ])
+    assert.notEqual(await (await open()).value('SELECT CONNECTION_ID()'), id);
+});
+
+test("a late KILL with the id of a client's greeting does not hit the next client", async () => {
+  const killer = await proxied.open();
+  const gone: number[] = [];
+  for (let clients = 0; clients < 5; clients += 1) {
+    const client = await proxied.open();
+    gone.push(client.id);
+    await client.quit();
+  }
+  const next = await proxied.open();
+  for (const id of gone) await killer.query(`KILL ${id}`);
+  assert.equal(await next.value('SELECT 1'), '1');
+  await killer.query(`KILL ${next.id}`);
+  await next.closed();
+});
