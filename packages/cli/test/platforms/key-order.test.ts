@@ -102,13 +102,24 @@ function asDeployed(objects: readonly Manifest[]): Partial<RenderContext> {
   return { ...USER_OBJECTS, deployed };
 }
 
+function withSecrets(objects: readonly Manifest[]): Partial<RenderContext> {
+  const own = (name: string): unknown =>
+    objects.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name);
+  return { ...USER_OBJECTS, secret: (name) => (own(name) as never) ?? userObject(name) };
+}
+
 test('an upgrade from the previous release replaces no instance and repeats no migration', async (t) => {
   await using old = await checkOut(PREVIOUS, ['src', 'test/simulation', 'package.json']);
   if (old === undefined) return t.skip('the clone lacks this commit');
   const earlier = await load<typeof current>(old.folder, 'test/simulation/rendered.ts');
   for (const spec of SPECS) {
-    const before = earlier.rendered(spec, USER_OBJECTS);
-    const after = current.rendered(spec, asDeployed(before));
+    // The hashes cover the values in Holdfast's own Secrets too, which each release writes before it renders the services.
+    const oldSecrets = withSecrets(earlier.rendered(spec, USER_OBJECTS));
+    const before = earlier.rendered(spec, oldSecrets);
+    const after = current.rendered(spec, {
+      ...asDeployed(before),
+      ...withSecrets(current.rendered(spec, oldSecrets)),
+    });
     const was = current.podTemplates(before);
     const is = current.podTemplates(after);
     for (const name of ['Deployment shop-login', 'Deployment shop-pages'])

@@ -12,7 +12,6 @@ import { GROUP_CERTIFICATE, heartbeatUser, PASSWORD_BYTES, replicaUser } from '@
 import { adminUser, declaredUser, migratorOf, serviceUser } from '@holdfast/mariadb/accounts';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import {
-  allowsStaleReads,
   databaseNamesOf,
   databasesOf,
   mainDatabaseName,
@@ -209,7 +208,7 @@ function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values):
     );
   const service = namesOf(app.name).database;
   const forReads = hasSeveralServers(database) && {
-    ...urls(readKey, service, (user) => (allowsStaleReads(app) ? PORTS.databaseReads : writePort(app, user))),
+    ...urls(readKey, service, () => PORTS.databaseReads),
     ...urls(
       (key) => proxyKey(readKey(key)),
       PROXY_HOST,

@@ -4,6 +4,7 @@ import { UserError } from '@holdfast/base';
 import { hasSeveralServers } from '@holdfast/mariadb/options';
 import { sessionVariables } from '@holdfast/sessions/protocol';
 import {
+  allowsStaleReads,
   staleReadsVariable,
   accountOf,
   addressVariables,
@@ -104,7 +105,7 @@ export function containerEnvironment(app: App, service: Service, ipv6?: boolean)
  * the proxy restarts no service and repeats no migration command.
  */
 export function throughSqlProxy(app: App, service: Service, variables: readonly EnvVar[]): EnvVar[] {
-  if (!hasSqlProxy(app, service)) return [...variables];
+  if (!hasSqlProxy(app, service)) return withCurrentReads(app, service, variables);
   const secret = namesOf(app.name).urls;
   const key = urlKey(app, serviceLogin(app, service));
   const proxied = [
@@ -118,6 +119,16 @@ export function throughSqlProxy(app: App, service: Service, variables: readonly 
       : []),
   ].filter(({ name }) => !(name in service.env));
   return variables.map((direct) => proxied.find(({ name }) => name === direct.name) ?? direct);
+}
+
+/** Without the SQL proxy nothing waits for a replica, so reads go to the primary unless they may be stale. */
+export function withCurrentReads(app: App, service: Service, variables: readonly EnvVar[]): EnvVar[] {
+  const isHoldfasts = ({ name }: EnvVar): boolean => name === 'DATABASE_READ_URL' && !(name in service.env);
+  return variables.map((one) =>
+    isHoldfasts(one) && !allowsStaleReads(app)
+      ? secretVariable(one.name, urlSource(app, serviceLogin(app, service)))
+      : one,
+  );
 }
 
 /**

@@ -17,7 +17,13 @@ import { injectedContainers, type InjectedContainerOptions } from './injected-co
 import { ANNOTATIONS, labelsOf, PORTS, selectorOf } from './names.ts';
 import { patchedPod } from './pod-patch.ts';
 import { podMetadata, podSpec, type PodOptions } from './pod.ts';
-import { containerEnvironment, environmentSets, escaped, throughSqlProxy } from './service-environment.ts';
+import {
+  containerEnvironment,
+  environmentSets,
+  escaped,
+  throughSqlProxy,
+  withCurrentReads,
+} from './service-environment.ts';
 import { gracePeriodSeconds, preStopHook, probes } from './service-lifecycle.ts';
 import { serviceMounts } from './service-mounts.ts';
 import { commandSidecar, SESSION_TOKEN_MOUNT, type SidecarImage } from './sidecar.ts';
@@ -127,7 +133,10 @@ export function commandPod(app: App, service: Service, { name, command, sidecar 
       command: typeof command === 'string' ? containerCommand(command).map(escaped) : [...command],
       workingDir: containerWorkingDir(service),
       envFrom: nonEmpty(environmentSets(service)),
-      env: sidecar === undefined ? direct : throughSqlProxy(app, service, direct),
+      env:
+        sidecar === undefined
+          ? withCurrentReads(app, service, direct)
+          : throughSqlProxy(app, service, direct),
       volumeMounts: nonEmpty([...volumeMounts, ...hosts.volumeMounts]),
     }),
     resources: resources(service.resources, COMMAND_RESOURCES),
