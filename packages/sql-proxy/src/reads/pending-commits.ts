@@ -12,27 +12,32 @@ const UNKNOWN_TABLE = 1109;
 const GROUPS = "SHOW STATUS LIKE 'Binlog_group_commits'";
 /** A replica can have at most this many groups that the primary has not committed: one awaits its acknowledgement, and one is behind that. */
 const MOST_PENDING_GROUPS = 2;
-/** The pauses between the questions, in ms. After the last, the session checks whether its server is still the right one. */
-const PAUSES = [1, 1, 2, 2, 4, 8, 16, 32, 64, 128];
+/** After this many ms, the session checks whether its server is still the right one. */
+const PATIENCE = 250;
+/** The count of groups costs the server three times as much as the locks, so it is read only from this round on. */
+const COUNTS_FROM = 3;
 
 /**
  * Returns whether the commits that were in progress at the call have ended.
  * @throws ServerLost
  */
 export async function awaitPendingCommits(primary: ServerConnection): Promise<boolean> {
+  const startedAt = performance.now();
   let pending = await committing(primary);
   let firstGroups: number | undefined;
-  for (const [round, pause] of PAUSES.entries()) {
-    if (pending.size === 0) return true;
-    await sleep(pause);
+  for (let round = 1; pending.size > 0; round += 1) {
+    const waited = performance.now() - startedAt;
+    if (waited > PATIENCE && round > COUNTS_FROM + 1) return false;
+    // The pauses grow with the time that has passed, so a busy primary gets few questions.
+    await sleep(Math.min(Math.ceil(waited), PATIENCE / 4));
     pending = pending.intersection(await committing(primary));
+    if (pending.size === 0 || round < COUNTS_FROM) continue;
     // A connection that commits all the time may never be seen without the lock.
-    if (pending.size === 0 || round === 0) continue;
     const groups = Number((await primary.row(GROUPS))[1]);
     firstGroups ??= groups;
-    if (groups >= firstGroups + MOST_PENDING_GROUPS) return true;
+    if (groups >= firstGroups + MOST_PENDING_GROUPS) break;
   }
-  return pending.size === 0;
+  return true;
 }
 
 /** A build of MariaDB without the plugin cannot tell. */
