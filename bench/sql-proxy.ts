@@ -48,7 +48,7 @@ function workloadsIn(folder: string): Workload[] {
     ...threads('read-write', ['oltp_read_write', TABLE]),
     ...threads('connect', [join(folder, 'connect.lua')]),
     { name: 'large-result', args: [join(folder, 'large.lua')], share: 0.7 },
-  ];
+  ].filter(({ name }) => ONLY.test(name));
 }
 
 export const sqlProxy: Bench = {
@@ -142,7 +142,7 @@ export const sqlProxyBeside: Bench = {
       };
     };
     const measurements: Measurement[] = [];
-    for (const { name, args } of workloadsIn(folder.path).filter((one) => ONLY.test(one.name)))
+    for (const { name, args } of workloadsIn(folder.path))
       measurements.push(
         await compare(name, 'µs', 1, async ({ url }) =>
           microsecondsOf(await sysbench(url, [...args, `--time=${SECONDS}`, 'run'])),
