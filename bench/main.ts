@@ -40,6 +40,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { queryStatistics, sqlProxy, sqlProxyBeside } from './sql-proxy.ts';
+import { readsWordpress } from './reads-wordpress.ts';
 import { reads } from './reads.ts';
 import { databases } from './databases.ts';
 import { tables } from './tables.ts';
@@ -66,6 +67,7 @@ const benches: Readonly<Record<string, Bench>> = {
   size,
   databases,
   reads,
+  'reads-wordpress': readsWordpress,
   tables,
   operations,
   'first-use': firstUse,

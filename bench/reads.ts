@@ -11,11 +11,11 @@ import { median, spread } from './measurement.ts';
 import { runSql, stockServer } from './three-servers.ts';
 
 /** The variables allow a quick trial run. */
-const TURNS = Number(process.env['READS_TURNS'] ?? 5);
+export const TURNS = Number(process.env['READS_TURNS'] ?? 5);
 const SERVERS = process.env['READS_SERVERS']?.split(',').map(Number) ?? [3, 5];
 const SECONDS = 5;
 const CLIENTS = 64;
-const CORES = 0.2;
+export const CORES = 0.2;
 const ROWS = 50_000;
 /** In percent. The rest are point reads. */
 const MIX = { writes: 5, ranges: 40 } as const;
@@ -83,7 +83,7 @@ database: { topology: replication, instances: ${servers}, memory: 256Mi }
   return { spread: { writes, reads: writes }, 'read-url': { writes, reads: readUrl } };
 }
 
-async function limit(resources: AsyncDisposableStack, urls: readonly string[]): Promise<void> {
+export async function limit(resources: AsyncDisposableStack, urls: readonly string[]): Promise<void> {
   for (const url of urls) {
     const pid = await readFile(await runSql(url, 'SELECT @@pid_file'), 'utf8');
     resources.use(limitCpu(Number(pid), CORES));

@@ -1,9 +1,9 @@
-/** Moves a WordPress site from MySQL 8. It needs Debian's wordpress, wordpress-theme-twentytwentythree and php-cli. */
+/** Moves a WordPress site from MySQL 8. */
 import assert from 'node:assert/strict';
-import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ask, dumpFile } from '../database/dumps/shop.ts';
+import { copyWordpress } from '../support/wordpress.ts';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 
 const ROOT = 'wordpress';
@@ -12,26 +12,10 @@ services:
   web: { run: 'php -S 127.0.0.1:$PORT -t ${ROOT}', health: { ready: /readme.html }, instances: { min: 1, max: 1 } }
 database: { topology: single, memory: 32Mi }
 `;
-const CONFIG = `<?php
-$url = parse_url(getenv('DATABASE_URL'));
-define('DB_HOST', $url['host'] . ':' . $url['port']);
-define('DB_NAME', substr($url['path'], 1));
-define('DB_USER', $url['user']);
-define('DB_PASSWORD', urldecode($url['pass']));
-define('DB_CHARSET', 'utf8mb4');
-define('WP_HOME', 'http://' . $_SERVER['HTTP_HOST']);
-define('WP_HTTP_BLOCK_EXTERNAL', true);
-define('DISABLE_WP_CRON', true);
-$table_prefix = 'wp_';
-require_once ABSPATH . 'wp-settings.php';
-`;
 
 test('WordPress serves its posts and stores a comment after its mysqldump file was imported', async () => {
   await using app = await AppFolder.create(FILE);
-  await cp('/usr/share/wordpress', join(app.path, ROOT), { recursive: true });
-  // Debian's file reads the settings from /etc.
-  await rm(join(app.path, ROOT, 'wp-config.php'));
-  await app.write(`${ROOT}/wp-config.php`, CONFIG);
+  await copyWordpress(join(app.path, ROOT));
   await app.must('up', '--detach');
   await app.must('database', 'import', dumpFile('wordpress.sql.gz'));
 

@@ -28,7 +28,7 @@ import { CannotContinue, INTERRUPTED, ROLLED_BACK } from './proxy-errors.ts';
 import { CommandReader, type ClientCommand } from './read-command.ts';
 import { mayRead, ReadGate } from './reads/read-gate.ts';
 import type { Role } from './routing/routing-update.ts';
-import { needsBarrier, type Route, type Verdict } from './routing/route-table.ts';
+import { isOneOfSeveral, needsBarrier, type Route, type Verdict } from './routing/route-table.ts';
 import { RunningCommand, type CommandOwner } from './running-command.ts';
 import { retriesFor } from './schema-change-retries.ts';
 import { ServerLost, type ServerConnection } from './server-connection.ts';
@@ -259,7 +259,7 @@ export class Session implements SessionView, CommandOwner {
     const { gate, server } = link;
     const isBehindBarrier = gate !== undefined && needsBarrier(server.route);
     if (isBehindBarrier) this.hasReadAhead = true;
-    else if (this.hasReadAhead && mayRead(command)) {
+    else if (this.hasReadAhead && !isOneOfSeveral(server.route, this.role) && mayRead(command)) {
       this.#work(() => this.#comeBack(server.route));
       return false;
     }

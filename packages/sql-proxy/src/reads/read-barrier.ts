@@ -13,8 +13,8 @@ export const BARRIER_TIMING = {
   patience: 250,
   /** The pause before a replica that is behind is tried again, without a session. */
   retry: 1_000,
-  /** The pause after the primary has refused a question. */
-  refused: 50,
+  /** The pause before a session asks again for the primary's commits. */
+  askAgain: 50,
 } as const;
 
 /** The questions to the servers. Each rejects if its server cannot answer. */
@@ -40,6 +40,7 @@ export class ReadBarrier {
   /** The primary's last answer, which is also valid for every read that got an earlier one. */
   #latest = '';
   #asked: Route | undefined;
+  readonly #settling = new Set<Route>();
 
   constructor(routes: Routes, servers: BarrierServers) {
     this.#routes = routes;
@@ -67,19 +68,20 @@ export class ReadBarrier {
   }
 
   async #settle(primary: Route): Promise<boolean> {
-    try {
-      return await this.#servers.settle(primary);
-    } catch {
-      await sleep(BARRIER_TIMING.refused);
-      return false;
-    }
+    this.#settling.add(primary);
+    // The question may have waited behind one to a primary that has been replaced.
+    const isReplaced = (this.#routes.leasedPrimary() ?? primary) !== primary;
+    const hasSettled = !isReplaced && (await this.#servers.settle(primary).catch(() => false));
+    this.#settling.delete(primary);
+    if (!hasSettled) await sleep(BARRIER_TIMING.askAgain);
+    return hasSettled;
   }
 
   /** Called when the routes may have changed. A primary that hangs must not hold up the question to its successor. */
   reconsider(): void {
-    const asked = this.#asked;
-    if (asked !== undefined && (this.#routes.leasedPrimary() ?? asked) !== asked)
-      this.#servers.abandon(asked);
+    for (const asked of [this.#asked, ...this.#settling])
+      if (asked !== undefined && (this.#routes.leasedPrimary() ?? asked) !== asked)
+        this.#servers.abandon(asked);
   }
 
   /** Under a write lease, no other server can have acknowledged a write that this one lacks. */

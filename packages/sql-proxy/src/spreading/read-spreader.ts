@@ -123,6 +123,7 @@ export class ReadSpreader {
     if (transaction?.link !== undefined) return undefined;
     if (state.isInTransaction ? transaction === undefined : mayBeginWriting(state)) return 'transaction';
     if (transaction?.beginning !== undefined) return 'untried';
+    if (this.replica.link?.isFitFor(state) === false) return 'settings';
     if (!this.#account.load.isHigh(performance.now())) return 'idle';
     return this.replica.reasonToStay(server.route);
   }
@@ -264,8 +265,10 @@ export class ReadSpreader {
     if (transaction === undefined) return;
     this.#transaction = undefined;
     this.#leaveReplica(transaction);
-    if (transaction.beginning !== undefined)
-      this.#account.habits.add(transaction.beginning, transaction.hasNeededPrimary === true);
+    const { beginning, hasNeededPrimary = false } = transaction;
+    // Without the catalog, a harmful view would have passed for a table.
+    const isJudged = hasNeededPrimary || this.#account.catalog.latest !== undefined;
+    if (beginning !== undefined && isJudged) this.#account.habits.add(beginning, hasNeededPrimary);
   }
 
   #leaveReplica(transaction: Transaction): void {
