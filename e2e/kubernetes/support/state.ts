@@ -23,6 +23,9 @@ const LOOSE_KEYS = new Set([
   RECORD_KEY,
 ]);
 
+/** The routing structure, which is JSON in a string, keeps the uids of the pods that the last release has replaced. */
+const EARLIER_PODS = /,\\"earlierVersions\\":\[.*?\]\]/;
+
 export type State = Readonly<Record<string, unknown>>;
 
 /** Everything that the controller has made of the App, by kind and name; of Secrets only their keys. */
@@ -66,5 +69,5 @@ function contentOf(object: KubeObject, namespace: string): unknown {
   const text = JSON.stringify(comparable, (key, value: unknown) =>
     LOOSE_KEYS.has(key) || LOOSE_ANNOTATIONS.test(key) ? undefined : value,
   );
-  return JSON.parse(text.replaceAll(namespace, 'NAMESPACE'));
+  return JSON.parse(text.replaceAll(namespace, 'NAMESPACE').replace(EARLIER_PODS, ''));
 }

@@ -362,7 +362,6 @@ const TABLE_READ = of(
   sql`SELECT ${of('', 'SQL_CALC_FOUND_ROWS ')}id FROM t ORDER BY id LIMIT ${DIGIT}${of('', ' OFFSET 1')}`,
   sql`SELECT ${of('s + 1', 'EXP(v * 300)', 'nothing', 'LAST_INSERT_ID()', 'FOUND_ROWS()', '@a', 'counts()')} FROM t ORDER BY id`,
   sql`SELECT * FROM ${of('temps', 'lasts', 'outer_lasts', 'numbers', 'scratch', 'app.t')} ORDER BY 1`,
-  'SELECT id FROM t WHERE id IS NULL',
 );
 const READING = one(fc.record({ query: fc.oneof({ weight: 3, arbitrary: TABLE_READ }, READ, WORK) }));
 const READ_ONLY = fc

@@ -113,6 +113,13 @@ test('an application whose reads do not overlap stays on the primary', async () 
   assert.equal(await placed(client, 'SELECT COUNT(*) FROM t'), '5 idle');
 });
 
+// No generated session does this, because a new connection inherits from an earlier one whether it has inserted.
+test('with sql_auto_is_null, a comparison finds the last inserted row', async () => {
+  const client = await proxied.open();
+  await client.query('SET sql_auto_is_null = 1; INSERT INTO t (v) VALUES (9)');
+  assert.equal(await placed(client, 'SELECT v FROM t WHERE id IS NULL'), '9 settings');
+});
+
 test("a prepared statement has the client's latest types on both servers", async () => {
   const client = await proxied.open();
   const id = (await client.run(bytes([0x16], 'SELECT CONCAT(?) FROM t LIMIT 1')))[0]?.subarray(1, 5) ?? '';

@@ -172,7 +172,7 @@ export class ReadSpreader {
     const { state, server } = placement;
     const link = await this.#currentLink(this.#transaction);
     if (link === undefined) return 'unavailable';
-    const catalog = await this.#account.catalog.of(link.server);
+    const catalog = await this.#account.catalog.of(link.server.route, this.#host, this.replica);
     const inCatalog = reasonInCatalog(command, state, catalog);
     if (inCatalog !== undefined) return inCatalog;
     if (link.isFitFor(state) === undefined) await link.copySettings(server, state, catalog.defaults);

@@ -1,7 +1,10 @@
-/** Asks a replica what in the schema keeps an account's reads on the primary. One session asks, and the others use its answer. */
+/** Asks a replica what in the schema keeps an account's reads on the primary. The account's sessions share the answer. */
 import { defaults, storedCode, unlimited } from '../moving/server-catalog.ts';
+import { withOwnConnection } from '../own-connection.ts';
+import type { Login } from '../protocol/handshake.ts';
 import type { Route } from '../routing/route-table.ts';
 import type { ServerConnection } from '../server-connection.ts';
+import type { SessionHost } from '../session-host.ts';
 import type { StoredCode } from '../state/stored-code.ts';
 import { valuesSql, type Defaults } from '../state/system-variables.ts';
 import { UnspreadTables } from './unspread-tables.ts';
@@ -55,19 +58,22 @@ export class ReplicaCatalog {
   }
 
   /**
-   * @param server a replica that has passed the read barrier
+   * It uses a connection of its own, because a session's has the results of its last read.
+   * @param route a replica that has passed the read barrier
    * @throws ServerError, and ServerLost
    */
-  async of(server: ServerConnection): Promise<Catalog> {
-    let question = this.#questions.get(server.route);
+  async of(route: Route, host: SessionHost, reader: { readonly login: Login }): Promise<Catalog> {
+    let question = this.#questions.get(route);
     if (question === undefined || this.#clock() >= question.until) {
-      const next = { answer: this.#ask(server, question?.answer), until: Infinity };
+      const earlier = question?.answer;
+      const answer = withOwnConnection(host, reader, route, (server) => this.#ask(server, earlier));
+      const next = { answer, until: Infinity };
       next.answer.then(
         () => (next.until = this.#clock() + AGE.checked),
         () => (next.until = 0),
       );
       question = next;
-      this.#questions.set(server.route, next);
+      this.#questions.set(route, next);
     }
     this.#latest = await question.answer;
     return this.#latest.catalog;
