@@ -218,7 +218,8 @@ soak('it notices on Galera too', () => findsStaleRead(true));
 
 /** Each step is followed by this many reads at the read addresses on replicas, and by about as many spread ones. */
 const READS_PER_STEP = Number(process.env['HOLDFAST_READS'] ?? 40_000);
-const BATCH = 5_000;
+/** Even a busy machine gets through this many within the limit of one wait. */
+const BATCH = 500;
 
 soak(
   'no read is stale or goes backward at three proxies, through switchovers, kills, lag and changes of topology',
