@@ -85,7 +85,9 @@ async function serve(resources: AsyncDisposableStack, root: string, url: string)
   const address = `127.0.0.1:${await freePort()}`;
   const env = { ...process.env, DATABASE_URL: url, PHP_CLI_SERVER_WORKERS: String(VISITORS) };
   const php = spawn('php', ['-S', address, '-t', root], { env, stdio: 'ignore', detached: true });
-  resources.defer(() => void (php.pid !== undefined && process.kill(-php.pid)));
+  resources.defer(() => {
+    if (php.pid !== undefined) process.kill(-php.pid);
+  });
   const site = `http://${address}`;
   await until('WordPress responds', () =>
     visit(site, '/').then(

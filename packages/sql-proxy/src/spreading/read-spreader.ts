@@ -4,6 +4,7 @@
  */
 import { statementShape } from '@holdfast/mariadb/activity';
 import { readResults, restoreResults, type Placement } from '../moving/keep-results.ts';
+import { withOwnConnection } from '../own-connection.ts';
 import { ServerError, STATUS } from '../protocol/packets.ts';
 import { CannotContinue } from '../proxy-errors.ts';
 import type { ClientCommand } from '../read-command.ts';
@@ -172,7 +173,10 @@ export class ReadSpreader {
     const { state, server } = placement;
     const link = await this.#currentLink(this.#transaction);
     if (link === undefined) return 'unavailable';
-    const catalog = await this.#account.catalog.of(link.server.route, this.#host, this.replica);
+    const { route } = link.server;
+    const catalog = await this.#account.catalog.of(route, (work) =>
+      withOwnConnection(this.#host, this.replica, route, work),
+    );
     const inCatalog = reasonInCatalog(command, state, catalog);
     if (inCatalog !== undefined) return inCatalog;
     if (link.isFitFor(state) === undefined) await link.copySettings(server, state, catalog.defaults);

@@ -1,10 +1,7 @@
 /** Asks a replica what in the schema keeps an account's reads on the primary. The account's sessions share the answer. */
 import { defaults, storedCode, unlimited } from '../moving/server-catalog.ts';
-import { withOwnConnection } from '../own-connection.ts';
-import type { Login } from '../protocol/handshake.ts';
 import type { Route } from '../routing/route-table.ts';
 import type { ServerConnection } from '../server-connection.ts';
-import type { SessionHost } from '../session-host.ts';
 import type { StoredCode } from '../state/stored-code.ts';
 import { valuesSql, type Defaults } from '../state/system-variables.ts';
 import { UnspreadTables } from './unspread-tables.ts';
@@ -36,6 +33,8 @@ interface Answer {
   readonly hasRested: boolean;
 }
 
+type WithConnection = <T>(work: (server: ServerConnection) => Promise<T>) => Promise<T>;
+
 export class ReplicaCatalog {
   readonly #clock: () => number;
   #questions = new WeakMap<Route, { readonly answer: Promise<Answer>; until: number }>();
@@ -62,11 +61,11 @@ export class ReplicaCatalog {
    * @param route a replica that has passed the read barrier
    * @throws ServerError, and ServerLost
    */
-  async of(route: Route, host: SessionHost, reader: { readonly login: Login }): Promise<Catalog> {
+  async of(route: Route, withConnection: WithConnection): Promise<Catalog> {
     let question = this.#questions.get(route);
     if (question === undefined || this.#clock() >= question.until) {
       const earlier = question?.answer;
-      const answer = withOwnConnection(host, reader, route, (server) => this.#ask(server, earlier));
+      const answer = withConnection((server) => this.#ask(server, earlier));
       const next = { answer, until: Infinity };
       next.answer.then(
         () => (next.until = this.#clock() + AGE.checked),
