@@ -509,8 +509,13 @@ export class Session implements SessionView, CommandOwner {
   /** Fails a command that has waited too long for a server. The session stays open only if it has no open work that is lost with it. */
   #giveUp(error: ServerError): void {
     const phase = forClient(this.#phase);
+    // One that waits for the primary's commits would do so again, and a new connection need not.
+    const isStuck = this.hasReadAhead && this.#link?.hasState === true;
     const staysUsable =
-      phase.kind === 'waiting' && phase.command.code !== COMMAND.longData && !this.state.hasOpenWork;
+      !isStuck &&
+      phase.kind === 'waiting' &&
+      phase.command.code !== COMMAND.longData &&
+      !this.state.hasOpenWork;
     if (this.#link?.hasState === false) this.#detach();
     this.#respondWith(error);
     if (staysUsable) this.advance();

@@ -16,7 +16,7 @@ import type { Random } from '@holdfast/testing/random';
 import { SimulatedBarrierServers } from './simulated-barrier.ts';
 import { GaleraNode } from './simulated-galera.ts';
 import type { SimulatedLease } from './simulated-lease.ts';
-import type { SimulatedMariadb } from './simulated-mariadb.ts';
+import { SimulatedMariadb } from './simulated-mariadb.ts';
 import { UpdatesCall, type SimulatedRouting } from './simulated-routing.ts';
 
 /** All values are in ms. */
@@ -204,7 +204,11 @@ export class SimulatedSqlProxy {
       primaries.every((one) => one.routing?.isServing === true && !this.unheard.has(one));
     const patience =
       link !== undefined && isOneOfSeveral(link.route, role) ? (link.route.update?.timeout ?? 0) : 0;
-    session.stalled = isHealthy ? session.stalled + TIMING.waiting : 0;
+    const data = link?.server instanceof SimulatedMariadb ? link.server.data : undefined;
+    // A session that comes from a replica waits for the commits in progress, as their writers do.
+    const awaitsCommits =
+      session.hasReadAhead === true && data !== undefined && data.committed < data.log.length;
+    session.stalled = isHealthy && !awaitsCommits ? session.stalled + TIMING.waiting : 0;
     if (session.stalled > TIMING.longestWait + patience)
       this.wrong.push(
         `a session for ${role} waits although ${primaries[0]?.address.id} is a healthy primary`,
