@@ -17,7 +17,7 @@ import { runSql, stockServer } from './three-servers.ts';
 const SECONDS = 10;
 const VISITORS = 12;
 const POSTS = 20_000;
-const FILE = `name: blog
+const FILE = `name: shop
 services:
   web: { run: "${services.counter}", instances: { min: 1 }, spreadReads: true }
 router: { port: 0 }
