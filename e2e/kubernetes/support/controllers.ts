@@ -1,4 +1,5 @@
 /** Finds the leading controller, and injects faults into controllers. Their processes are visible on this machine. */
+import { readFile } from 'node:fs/promises';
 import { RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
 import type { Pod } from '@holdfast/kubernetes/drills';
 import { until } from '@holdfast/testing/until';
@@ -60,14 +61,17 @@ function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** Returns how often the leading pod has reconciled an App. */
-export async function reconcilesOf({ status }: Pod, app: string): Promise<number> {
-  const response = await fetch(
-    `http://${status?.podIP}:8081/metrics?${new URLSearchParams({ app }).toString()}`,
+/** CPU time of a pod's processes so far; ms. */
+export async function cpuTime(pod: Pod): Promise<number> {
+  const stats = await Promise.all(
+    (await processesOf(pod)).map(({ pid }) => readFile(`/proc/${pid}/stat`, 'utf8')),
   );
-  const [, count] = /^holdfast_reconciles_total (\d+)$/m.exec(await response.text()) ?? [];
-  if (count === undefined) throw new Error(`the controller has no metrics of ${app}`);
-  return Number(count);
+  const ticks = stats.map((text) => {
+    // proc_pid_stat(5): utime and stime are fields 14 and 15; the second, the name, may have blanks.
+    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+    return Number(fields[11]) + Number(fields[12]);
+  });
+  return ticks.reduce((sum, next) => sum + next, 0) * 10;
 }
 
 /** The name of the pod that leads, once one does. */

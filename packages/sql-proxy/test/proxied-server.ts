@@ -53,7 +53,7 @@ export class ProxiedServer {
   port = 0;
   /** It is added to the real time, so that a test can let a limit pass. */
   skipped = 0;
-  /** While it is set, the time stands still. */
+  /** While it is set, the clock does not advance. */
   frozenAt: number | undefined;
   #access: Access = 'open';
   #replicaAccess: Access = 'closed';

@@ -226,7 +226,7 @@ export function networkPolicies(resources: AsyncDisposableStack): void {
   });
 
   it('hands sessions off and fails over under load', async () => {
-    // Two slow cores cannot serve the default rate. For the same reason, the services that get no load are removed first.
+    // The default rate keeps two slow cores fully busy, so the services that get no load are removed first.
     const { login, community } = file.services;
     await deploy({ services: { login, community }, routes: { '/': 'community', '/login': 'login' } });
     assert.notDeepEqual(await policies(), []);
@@ -239,7 +239,7 @@ export function networkPolicies(resources: AsyncDisposableStack): void {
     for (const drill of ['kill-instance', 'kill-primary']) {
       // A drill waits longer than other commands before it says what has not recovered.
       const where = ['--context', '.', '--namespace', 'isolated'];
-      const args = ['drill', drill, '--calm', '2s', '--rate', '20', ...where];
+      const args = ['drill', drill, '--calm', '2s', ...where];
       const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
       assert.equal(code, 0, stdout + stderr);
     }

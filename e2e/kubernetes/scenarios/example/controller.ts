@@ -8,7 +8,7 @@ import { conditionOf, isConditionTrue, type Pod } from '@holdfast/kubernetes/dri
 import { OWNED_KINDS, type Condition } from '@holdfast/kubernetes/testing';
 import { auditLog, isWrite, type AuditedRequest } from '../../support/audit.ts';
 import type { Change, Community } from '../../support/community.ts';
-import { controllers, CONTROLLER_USER, reconcilesOf, someLeader } from '../../support/controllers.ts';
+import { controllers, CONTROLLER_USER, cpuTime, someLeader } from '../../support/controllers.ts';
 import { query } from '../../support/database-access.ts';
 import type { Holdfast } from '../../support/holdfast.ts';
 import { sharedHoldfast } from '../../support/journey.ts';
@@ -25,8 +25,8 @@ import { borrowExample } from './installations.ts';
 
 /** For this many ms an idle controller must write nothing. */
 const REST = 15_000;
-/** An idle leader reconciles less often than this in that period. The autoscaler's own writes cause a few. */
-const REST_RECONCILES = 5;
+/** The CPU time that an idle leader may use in that period, in ms. About 20 ms is usual. */
+const REST_CPU = 500;
 /** How long the controller may take for anything that does not wait for pods, in ms. */
 const REACTION = 60_000;
 /** How long the API server is down, in ms. This outlasts the leader's lease of 15 s. */
@@ -98,12 +98,11 @@ export function controller(resources: AsyncDisposableStack): void {
 
   it('writes nothing and has no work while nothing changes', async () => {
     const leading = await leadingPod();
-    const reconciles = (): Promise<number> => reconcilesOf(leading, `${app.namespace}/community`);
-    /** Returns what the controller writes during `during`, and how often it reconciles. */
-    const measured = async (during: () => Promise<void>): Promise<{ written: string[]; work: number }> => {
+    /** Returns what the controller writes during `during`, and its CPU time in ms. */
+    const measured = async (during: () => Promise<void>): Promise<{ written: string[]; cpu: number }> => {
       const start = Date.now();
       const before = await versionsOf(app);
-      const used = await reconciles();
+      const used = await cpuTime(leading);
       await during();
       const changed = [...(await versionsOf(app))].filter(([key, version]) => before.get(key) !== version);
       const writes = (await requestsSince(start)).filter(isWrite);
@@ -111,7 +110,7 @@ export function controller(resources: AsyncDisposableStack): void {
         ...writes.map(({ verb, resource, name = '' }) => `${verb} ${resource} ${name}`),
         ...changed.map(([key]) => `changed: ${key}`),
       ];
-      return { written, work: (await reconciles()) - used };
+      return { written, cpu: (await cpuTime(leading)) - used };
     };
     await app.until('the load is measured', MEASURED_WITHIN, async () => {
       const scaler = await app.get<Scaler>(RESOURCE_TYPES.HorizontalPodAutoscaler, 'community-community');
@@ -133,14 +132,14 @@ export function controller(resources: AsyncDisposableStack): void {
       assert.deepEqual(await app.state(), status);
     });
     assert.deepEqual(quiet.written, []);
-    assert.ok(quiet.work < REST_RECONCILES, `${quiet.work} reconciles in ${REST} ms without a change`);
+    assert.ok(quiet.cpu < REST_CPU, `${quiet.cpu} ms of CPU time in ${REST} ms without a change`);
 
     // As a negative control, repeated edits must show up in both figures.
     const busy = await measured(async () => {
-      const used = await reconciles();
+      const used = await cpuTime(leading);
       await app.until('the controller has worked', REACTION, async () => {
         await patch('Service', '-login', { metadata: { labels: { 'app.kubernetes.io/name': 'x' } } });
-        return (await reconciles()) - used >= REST_RECONCILES;
+        return (await cpuTime(leading)) - used >= REST_CPU;
       });
     });
     assert.ok(busy.written.includes('patch services community-login'), busy.written.slice(0, 9).join());
