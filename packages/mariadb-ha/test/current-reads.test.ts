@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '@holdfast/mariadb';
 import { spreadUser } from '@holdfast/mariadb/accounts';
-import { ReadBarrier, ReadLoad } from '@holdfast/sql-proxy/testing';
+import { SqlProxy } from '@holdfast/sql-proxy';
+import { ReadLoad, WayBack } from '@holdfast/sql-proxy/testing';
 import { until } from '@holdfast/testing/command';
 import { soak } from '@holdfast/testing/soak';
 import { asMigrator, begin, changed, endAgent } from './by-topology.ts';
@@ -161,6 +162,9 @@ test('a session that has read an unacknowledged write on a replica waits for it 
   using writer = await connect(proxy.url);
   using first = await connect(proxy.url);
   using second = await connect(proxy.url);
+  using earlier = await connect(proxy.url);
+  using impatient = await SqlProxyAddress.open(database, { spreadsReads: true, primaryWait: 2_000 });
+  using third = await connect(impatient.url);
   const onPrimary = 'SELECT n FROM register WHERE @unset IS NULL';
   // The standby goes on applying without acknowledging, and its agent cannot put that right.
   using frozen = new DisposableStack();
@@ -168,11 +172,19 @@ test('a session that has read an unacknowledged write on a replica waits for it 
   const admin = frozen.adopt(await connected(database, standby?.id ?? '', 'holdfast'), (one) =>
     one.destroy(),
   );
-  await until(
-    'a read is spread',
-    async () => (await valueOf(first, 'SELECT n FROM register')) === 0 && proxy.spread > 0,
-  );
+  await until('reads are spread', async () => {
+    for (const reader of [first, third]) await reader.query('SELECT n FROM register');
+    return proxy.spread > 0 && impatient.spread > 0;
+  });
   await first.query(onPrimary);
+  // This session's last read is on the replica, and it sends nothing more until writes are stuck.
+  const reads = t.mock.method(WayBack.prototype, 'noteRead');
+  await until('another read is spread', async () => {
+    await earlier.query('SELECT n FROM register');
+    return reads.mock.callCount() > 0;
+  });
+  const read = reads.mock.calls[0] ?? assert.fail();
+  await until('the proxy has followed it up', () => (read.this as WayBack).isConfirmed(read.result ?? NaN));
   agent.kill('SIGSTOP');
   frozen.defer(() => agent.kill('SIGCONT'));
   for (const sql of ['STOP SLAVE', 'SET GLOBAL rpl_semi_sync_slave_enabled = 0', 'START SLAVE'])
@@ -182,16 +194,25 @@ test('a session that has read an unacknowledged write on a replica waits for it 
     'the standby has the write',
     async () => (await valueOf(admin, 'SELECT n FROM register')) === 1,
   );
-  for (const reader of [first, second])
+  for (const reader of [first, second, third])
     await until(
       'a spread read shows it',
       async () => (await valueOf(reader, 'SELECT n FROM register')) === 1,
     );
 
-  const broken = t.mock.method(ReadBarrier.prototype, 'passBack', () => Promise.resolve(true));
+  assert.equal(
+    await valueOf(earlier, onPrimary),
+    0,
+    'a session that has read before the write does not wait',
+  );
+  const broken = t.mock.method(WayBack.prototype, 'isConfirmed', () => true);
   assert.equal(await valueOf(first, onPrimary), 0, `without the wait, ${primary} shows the older value`);
   broken.mock.restore();
-  const waits = t.mock.method(ReadBarrier.prototype, 'passBack');
+
+  await assert.rejects(third.query(onPrimary), { errno: 1047 });
+  await assert.rejects(third.query(onPrimary), { fatal: true });
+
+  const waits = t.mock.method(SqlProxy.prototype, 'passBack');
   const reading = valueOf(second, onPrimary);
   await until('the first wait has run out', () => waits.mock.callCount() > 1);
   const atPrimary = frozen.adopt(await connected(database, primary ?? '', 'holdfast'), (one) =>

@@ -4,6 +4,7 @@ import type { Passwords } from './client-login.ts';
 import type { ConnectionIds } from './connection-ids.ts';
 import type { Login } from './protocol/handshake.ts';
 import type { ClientCommand } from './read-command.ts';
+import type { WayBack } from './reads/way-back.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
@@ -46,10 +47,12 @@ export interface SessionView {
   /** The connection on which a replica runs its read now, with that connection's login. */
   readonly onReplica: { readonly server: ServerConnection; readonly login: Login } | undefined;
   /** It has read on a replica, which may have shown what the primary has not committed yet. */
-  hasReadAhead: boolean;
+  readonly hasReadAhead: boolean;
   isKilled: boolean;
   /** Returns whether its client still waits for the answer to this command. */
   isAwaiting(command: ClientCommand): boolean;
+  /** Called when a replica has answered its client. */
+  noteReadAhead(): void;
   interrupt(): void;
   close(): void;
 }
@@ -61,12 +64,13 @@ export interface SessionHost {
   readonly clock: () => number;
   readonly budget: StatementBudget;
   readonly spares: SpareConnections;
+  readonly wayBack: WayBack;
   /** @param ids gets the connection's id, if it is a session's */
   connect(route: Route, ids?: ConnectionIds): ServerConnection;
   /** Returns whether the server has every write that was acknowledged before this call. */
   passBarrier(login: Login, route: Route): Promise<boolean>;
-  /** Returns whether the primary has committed whatever the session has seen on a replica. */
-  passBack(session: SessionView, primary: Route): Promise<boolean>;
+  /** Waits for a limited time until the primary has committed whatever the session has seen on a replica. */
+  passBack(session: SessionView, primary: Route): Promise<void>;
   /**
    * Logs in, unless the connection is a spare one.
    * @returns the payload of the server's OK packet

@@ -78,9 +78,11 @@ export class Session implements SessionView, CommandOwner {
   #spreader: ReadSpreader | undefined;
   /** Since when its command is on the way over a replica. */
   #detourSince: number | undefined;
+  /** The number of its last read on a replica, and whether it has begun another. */
+  #lastReadAhead = 0;
+  #isReadingAhead = false;
   allowsMultiStatements: boolean;
   state = new SessionState();
-  hasReadAhead = false;
   isKilled = false;
 
   constructor(
@@ -137,6 +139,15 @@ export class Session implements SessionView, CommandOwner {
     return replica?.link?.isRunning === true
       ? { server: replica.link.server, login: replica.login }
       : undefined;
+  }
+
+  get hasReadAhead(): boolean {
+    return !this.#host.wayBack.isConfirmed(this.#lastReadAhead);
+  }
+
+  noteReadAhead(): void {
+    this.#isReadingAhead = false;
+    this.#lastReadAhead = this.#host.wayBack.noteRead();
   }
 
   isAwaiting(command: ClientCommand): boolean {
@@ -257,9 +268,9 @@ export class Session implements SessionView, CommandOwner {
   /** Returns whether the server has every write that the command must see. Otherwise the session waits, or has begun to leave. */
   #isCurrent(link: ServerLink, command: ClientCommand): boolean {
     const { gate, server } = link;
-    const isBehindBarrier = gate !== undefined && needsBarrier(server.route);
-    if (isBehindBarrier) this.hasReadAhead = true;
-    else if (this.hasReadAhead && !isOneOfSeveral(server.route, this.role) && mayRead(command)) {
+    this.#isReadingAhead = gate !== undefined && needsBarrier(server.route);
+    const isOnPrimary = !this.#isReadingAhead && !isOneOfSeveral(server.route, this.role);
+    if (isOnPrimary && this.hasReadAhead && mayRead(command)) {
       this.#work(() => this.#comeBack(server.route));
       return false;
     }
@@ -272,7 +283,7 @@ export class Session implements SessionView, CommandOwner {
   }
 
   async #comeBack(primary: Route): Promise<void> {
-    this.hasReadAhead = !(await this.#host.passBack(this, primary));
+    await this.#host.passBack(this, primary);
     if (this.hasReadAhead && forClient(this.#phase).kind === 'waiting') this.#waitForServer();
   }
 
@@ -559,6 +570,7 @@ export class Session implements SessionView, CommandOwner {
     // The server has refused a command before its end, and closes the connection.
     if (link === undefined || this.client.input.isStreaming) return this.close();
     this.#on({ kind: 'ended' });
+    if (this.#isReadingAhead) this.noteReadAhead();
     this.#host.record(this, running, !running.hasFailed);
     this.#idleReads.onCommandEnd();
     this.#spreader?.onCommandEnd(running);

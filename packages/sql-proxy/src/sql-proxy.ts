@@ -17,6 +17,7 @@ import { errorPacket, ServerError } from './protocol/packets.ts';
 import { CannotContinue } from './proxy-errors.ts';
 import { BarrierConnections } from './reads/barrier-connections.ts';
 import { ReadBarrier } from './reads/read-barrier.ts';
+import { WayBack } from './reads/way-back.ts';
 import type { Role } from './routing/routing-update.ts';
 import type { Route } from './routing/route-table.ts';
 import type { Routes } from './routing/routes.ts';
@@ -71,6 +72,7 @@ export class SqlProxy implements SessionHost {
   readonly clock: () => number;
   readonly budget = new StatementBudget(() => this.sessions);
   readonly spares: SpareConnections;
+  readonly wayBack: WayBack;
   readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];
@@ -96,6 +98,7 @@ export class SqlProxy implements SessionHost {
     this.#options = options;
     this.clock = clock;
     this.#barrier = new ReadBarrier(routes, this.#barrierConnections);
+    this.wayBack = new WayBack(routes, this.#barrierConnections);
     this.spares = new SpareConnections({
       clear: async (server, login) => clearConnection(server, login, this.#passwordOf(login)),
       onUse: () => this.#schedule(),
@@ -178,6 +181,7 @@ export class SqlProxy implements SessionHost {
     for (const listener of this.#listeners) listener.close();
     for (const session of this.#sessions.values()) session.close();
     this.spares.close();
+    this.wayBack.close();
     this.#barrierConnections.close();
     this.routes.close();
     clearTimeout(this.#timer);
@@ -256,6 +260,7 @@ export class SqlProxy implements SessionHost {
     this.spares.reconsider();
     this.#greeter.reconsider();
     this.#barrier.reconsider();
+    this.wayBack.reconsider();
     this.#report();
   }
 
@@ -292,14 +297,13 @@ export class SqlProxy implements SessionHost {
   }
 
   /** The session's own account may have no connection to spare, and the other one is dropped when `spreadReads` is turned off. */
-  async passBack(session: SessionView, primary: Route): Promise<boolean> {
+  async passBack(session: SessionView, primary: Route): Promise<void> {
     const { login } = session;
     const isSpreading = this.spreadAccountOf(session) !== undefined;
     for (const user of isSpreading ? [spreadUser(login.user), login.user] : [login.user]) {
       this.#barrierConnections.login = { ...login, user };
-      if (await this.#barrier.passBack(primary)) return true;
+      if (await this.wayBack.confirm(primary)) return;
     }
-    return false;
   }
 
   spreadAccountOf({ role, label, login }: SessionView): SpreadAccount | undefined {
@@ -356,5 +360,6 @@ export class SqlProxy implements SessionHost {
     this.#sessions.delete(session.ids);
     session.ids.release();
     this.waiting.remove(session);
+    if (this.#sessions.size === 0) this.wayBack.close();
   }
 }

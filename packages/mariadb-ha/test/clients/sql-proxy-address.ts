@@ -17,7 +17,7 @@ export class SqlProxyAddress implements Disposable {
   /** How many reads it has spread to replicas. */
   spread = 0;
 
-  private constructor({ members }: ReplicatedDatabase, spreadsReads: boolean) {
+  private constructor({ members }: ReplicatedDatabase, spreadsReads: boolean, primaryWait: number) {
     const shared = { clock: () => performance.now(), log: (line: string) => void this.#logged.push(line) };
     const routes = new Routes({
       sourceAt: (agent) => remoteUpdates(agent, () => 'password of holdfast-migrator'),
@@ -27,7 +27,7 @@ export class SqlProxyAddress implements Disposable {
       routes,
       passwords: (user) => [passwordHashes(`password of ${user}`)],
       isEncrypted: false,
-      primaryWait: () => PRIMARY_WAIT,
+      primaryWait: () => primaryWait,
       spreadsReads: () => spreadsReads,
       ...shared,
     });
@@ -37,8 +37,11 @@ export class SqlProxyAddress implements Disposable {
     routes.seed(members.map(({ host, agentPort }) => ({ host, port: agentPort })));
   }
 
-  static async open(database: ReplicatedDatabase, { spreadsReads = false } = {}): Promise<SqlProxyAddress> {
-    const address = new SqlProxyAddress(database, spreadsReads);
+  static async open(
+    database: ReplicatedDatabase,
+    { spreadsReads = false, primaryWait = PRIMARY_WAIT } = {},
+  ): Promise<SqlProxyAddress> {
+    const address = new SqlProxyAddress(database, spreadsReads, primaryWait);
     address.url = database.urlAt(await address.#proxy.listen('writes', HOST, 0));
     address.readUrl = database.urlAt(await address.#proxy.listen('reads', HOST, 0));
     return address;

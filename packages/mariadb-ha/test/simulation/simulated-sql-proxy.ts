@@ -8,6 +8,7 @@ import {
   isOneOfSeveral,
   needsBarrier,
   ReadBarrier,
+  WayBack,
   type Route,
   type Verdict,
 } from '@holdfast/sql-proxy/testing';
@@ -66,7 +67,8 @@ interface Session {
     | undefined;
   state: 'idle' | 'pending' | 'busy';
   hasOpenWork: boolean;
-  hasReadAhead?: boolean;
+  /** The number of its last read on a replica. */
+  lastReadAhead?: number;
   /** Ends the statement in flight. */
   end?: () => void;
   sentAt: number;
@@ -87,6 +89,7 @@ export class SimulatedSqlProxy {
   readonly #context: SqlProxyContext;
   readonly #routes: Routes;
   readonly #barrier: ReadBarrier;
+  readonly #wayBack: WayBack;
   readonly #sessions: Session[] = [];
   #timer: { isOver: boolean; readonly at: number } | undefined;
 
@@ -104,6 +107,7 @@ export class SimulatedSqlProxy {
       ({ host }) => this.#agentAt(host).sqlServer,
     );
     this.#barrier = new ReadBarrier(this.#routes, servers);
+    this.#wayBack = new WayBack(this.#routes, servers);
     this.#routes.onChange = () => this.#reconsider();
     time.as(this.process, () => {
       this.#routes.seed(agents.map(({ address: { host } }) => ({ host, port: 1 })));
@@ -205,9 +209,9 @@ export class SimulatedSqlProxy {
     const patience =
       link !== undefined && isOneOfSeveral(link.route, role) ? (link.route.update?.timeout ?? 0) : 0;
     const data = link?.server instanceof SimulatedMariadb ? link.server.data : undefined;
-    // A session that comes from a replica waits for the commits in progress, as their writers do.
+    // A session that may have seen a commit in progress on a replica must wait for it, as its writer does.
     const awaitsCommits =
-      session.hasReadAhead === true && data !== undefined && data.committed < data.log.length;
+      this.#hasReadAhead(session) && data !== undefined && data.committed < data.log.length;
     session.stalled = isHealthy && !awaitsCommits ? session.stalled + TIMING.waiting : 0;
     if (session.stalled > TIMING.longestWait + patience)
       this.wrong.push(
@@ -215,9 +219,14 @@ export class SimulatedSqlProxy {
       );
   }
 
+  #hasReadAhead({ lastReadAhead = 0 }: Session): boolean {
+    return !this.#wayBack.isConfirmed(lastReadAhead);
+  }
+
   #reconsider(): void {
     for (const session of this.#sessions) this.#advance(session);
     this.#barrier.reconsider();
+    this.#wayBack.reconsider();
     this.#report();
   }
 
@@ -245,13 +254,12 @@ export class SimulatedSqlProxy {
   /** A transaction on a replica that is behind is given up at once, which the real session does after a wait. */
   #isCurrent(session: Session, link: NonNullable<Session['link']>): boolean {
     const isOnReplica = session.role === 'reads' && needsBarrier(link.route);
-    if (link.barrier === 'passed') session.hasReadAhead = isOnReplica;
-    if (link.barrier === 'passed' || (!isOnReplica && session.hasReadAhead !== true)) return true;
+    if (isOnReplica ? link.barrier === 'passed' : !this.#hasReadAhead(session)) return true;
     if (isOnReplica && link.route.isBehind) session.hasOpenWork = false;
     if (link.barrier === 'asked') return false;
     const { sentAt } = session;
     link.barrier = 'asked';
-    const passing = isOnReplica ? this.#barrier.pass(link.route) : this.#barrier.passBack(link.route);
+    const passing = isOnReplica ? this.#barrier.pass(link.route) : this.#wayBack.confirm(link.route);
     void passing.then((hasPassed) => {
       if (session.sentAt !== sentAt) return;
       link.barrier = hasPassed ? 'passed' : undefined;
@@ -299,6 +307,7 @@ export class SimulatedSqlProxy {
   #send(session: Session, link: NonNullable<Session['link']>): void {
     const { time, random } = this.#context;
     const { route, server } = link;
+    const isOnReplica = session.role === 'reads' && needsBarrier(route);
     link.barrier = undefined;
     if (session.role !== 'reads' && !isOneOfSeveral(route, session.role)) this.#checkPrimary(route, server);
     session.state = 'busy';
@@ -307,6 +316,7 @@ export class SimulatedSqlProxy {
     const end = (): void => {
       if (session.end !== end) return;
       delete session.end;
+      if (isOnReplica) session.lastReadAhead = this.#wayBack.noteRead();
       session.hasOpenWork = session.link !== undefined && (this.holdsTransactions || random.next() < 0.3);
       this.#next(session);
       if (session.link !== undefined) this.#follow(session);

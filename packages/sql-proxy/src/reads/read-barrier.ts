@@ -13,8 +13,6 @@ export const BARRIER_TIMING = {
   patience: 250,
   /** The pause before a replica that is behind is tried again, without a session. */
   retry: 1_000,
-  /** The pause before a session asks again for the primary's commits. */
-  askAgain: 50,
 } as const;
 
 /** The questions to the servers. Each rejects if its server cannot answer. */
@@ -35,12 +33,10 @@ export class ReadBarrier {
   readonly #servers: BarrierServers;
   readonly #position = new SharedQuestion(() => this.#askPrimary());
   readonly #catchUps = new WeakMap<Route, SharedQuestion<boolean>>();
-  readonly #settlings = new WeakMap<Route, SharedQuestion<boolean>>();
   readonly #retried = new WeakSet<Route>();
   /** The primary's last answer, which is also valid for every read that got an earlier one. */
   #latest = '';
   #asked: Route | undefined;
-  readonly #settling = new Set<Route>();
 
   constructor(routes: Routes, servers: BarrierServers) {
     this.#routes = routes;
@@ -60,28 +56,11 @@ export class ReadBarrier {
       .ask();
   }
 
-  /** Returns whether a session that has read on a replica may now read on the primary, without seeing an older value. */
-  passBack(primary: Route): Promise<boolean> {
-    return this.#settlings
-      .getOrInsertComputed(primary, () => new SharedQuestion(() => this.#settle(primary)))
-      .ask();
-  }
-
-  async #settle(primary: Route): Promise<boolean> {
-    this.#settling.add(primary);
-    // The question may have waited behind one to a primary that has been replaced.
-    const isReplaced = (this.#routes.leasedPrimary() ?? primary) !== primary;
-    const hasSettled = !isReplaced && (await this.#servers.settle(primary).catch(() => false));
-    this.#settling.delete(primary);
-    if (!hasSettled) await sleep(BARRIER_TIMING.askAgain);
-    return hasSettled;
-  }
-
   /** Called when the routes may have changed. A primary that hangs must not hold up the question to its successor. */
   reconsider(): void {
-    for (const asked of [this.#asked, ...this.#settling])
-      if (asked !== undefined && (this.#routes.leasedPrimary() ?? asked) !== asked)
-        this.#servers.abandon(asked);
+    const asked = this.#asked;
+    if (asked !== undefined && (this.#routes.leasedPrimary() ?? asked) !== asked)
+      this.#servers.abandon(asked);
   }
 
   /** Under a write lease, no other server can have acknowledged a write that this one lacks. */

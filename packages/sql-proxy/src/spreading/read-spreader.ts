@@ -229,7 +229,7 @@ export class ReadSpreader {
     if (transaction?.link !== undefined) transaction.isBound = link.keepsSnapshot;
     if (!session.state.isInTransaction && (outcome.status & STATUS.inTransaction) !== 0)
       this.#followOnPrimary(outcome.status);
-    session.hasReadAhead = true;
+    session.noteReadAhead();
     const now = performance.now();
     this.#account.load.add(now - sentAt, now);
     this.#host.record(session, { command, startedAt }, !hasFailed);
