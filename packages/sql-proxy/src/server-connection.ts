@@ -102,6 +102,8 @@ export class ServerConnection {
   clearing: Promise<Buffer> | undefined;
   /** The connection's id on the server. */
   id = 0;
+  /** A client has seen the id, and may send a `KILL` for it at any time. */
+  isIdKnown = false;
   isLoggedIn = false;
   /** The account of the last login. */
   user = '';

@@ -38,6 +38,7 @@ import { forClient, LOGGING_IN, nextPhase, type Phase, type SessionEvent } from 
 import { ReadSpreader } from './spreading/read-spreader.ts';
 import type { PreparedStatement } from './state/prepared-statement.ts';
 import { SessionState } from './state/session-state.ts';
+import { idsShownBy } from './state/statement-traits.ts';
 
 export interface SessionStart {
   readonly id: number;
@@ -462,7 +463,7 @@ export class Session implements SessionView, CommandOwner {
     this.state.removeStatement(statement);
   }
 
-  /** Leaves its connections to the next client. The id in its greeting is never passed on, because a `KILL` may still name it. */
+  /** Leaves its connections to the next client. An id that a client knows is never passed on, because a `KILL` may still name it. */
   #quit(): void {
     const { spares } = this.#host;
     const link = this.#link;
@@ -472,6 +473,7 @@ export class Session implements SessionView, CommandOwner {
     if (
       link?.hasState === true &&
       link.server.id !== this.id &&
+      !link.server.isIdKnown &&
       !hasOwnOption &&
       !this.isKilled &&
       this.state.isClearable
@@ -560,6 +562,9 @@ export class Session implements SessionView, CommandOwner {
   #send(command: ClientCommand, server: ServerConnection): void {
     const isValid = this.allowsMultiStatements || command.traits?.statements.length === 1;
     const retries = isMigratorUser(this.login.user) && isValid ? retriesFor(command, this.state) : undefined;
+    const shown = command.traits && idsShownBy(command.traits);
+    if (shown === 'own') server.isIdKnown = true;
+    else if (shown === 'all') this.#host.onIdsShown();
     const running = new RunningCommand(command, this, server, retries);
     this.#on({ kind: 'sent', running });
     running.start();

@@ -101,6 +101,10 @@ export class SpareConnections {
 
   close(): void {
     this.#left = { last: -Infinity, before: -Infinity };
+    this.closeAll();
+  }
+
+  closeAll(): void {
     this.#close(() => true);
   }
 

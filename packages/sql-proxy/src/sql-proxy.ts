@@ -350,6 +350,11 @@ export class SqlProxy implements SessionHost {
       this.recorder?.record(session, command, startedAt, !hasSucceeded);
   }
 
+  onIdsShown(): void {
+    for (const { server } of this.#sessions.values()) if (server !== undefined) server.isIdKnown = true;
+    this.spares.closeAll();
+  }
+
   onSessionLeft(): void {
     if (this.#isReportDue || !this.routes.awaitsReport) return;
     this.#isReportDue = true;

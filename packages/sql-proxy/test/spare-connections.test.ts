@@ -30,8 +30,8 @@ beforeEach(async () => {
 async function leaveSpare(options?: ClientOptions, sql = 'DO 0'): Promise<string> {
   await proxied.churn();
   const client = await proxied.open(options);
-  const id = await client.value('SELECT CONNECTION_ID()');
   await client.query(sql);
+  const id = String(proxied.proxy.find(client.id)?.server?.id);
   await client.quit();
   return id;
 }
@@ -110,4 +110,22 @@ test("a late KILL with the id of a client's greeting does not hit the next clien
   assert.equal(await next.value('SELECT 1'), '1');
   await killer.query(`KILL ${next.id}`);
   await next.closed();
+});
+
+test('nor does one with an id that a client has asked for, or has seen in the process list', async () => {
+  const killer = await proxied.open();
+  for (const showId of [
+    (client: RawClient) => client.query('SELECT CONNECTION_ID()'),
+    () => killer.query('SHOW PROCESSLIST'),
+    () => killer.query('SELECT id FROM information_schema.processlist'),
+  ]) {
+    await proxied.churn();
+    const client = await proxied.open();
+    await showId(client);
+    const id = proxied.proxy.find(client.id)?.server?.id;
+    await client.quit();
+    const next = await proxied.open();
+    await killer.query(`KILL ${id}`);
+    assert.equal(await next.value('SELECT 1'), '1');
+  }
 });

@@ -48,6 +48,13 @@ export function isDml({ kind }: Statement): boolean {
   return kind === 'select' || kind === 'insert' || kind === 'other-dml';
 }
 
+/** Returns whose connection ids the client may learn from the response. */
+export function idsShownBy({ statements }: Traits): 'own' | 'all' | undefined {
+  const shows = (pattern: RegExp): boolean => statements.some(({ piece }) => pattern.test(piece?.code ?? ''));
+  if (shows(/\b(?:processlist|is_used_lock)\b/)) return 'all';
+  return shows(/\b(?:connection_id|pseudo_thread_id)\b/) ? 'own' : undefined;
+}
+
 const KINDS: readonly (readonly [RegExp, StatementKind])[] = [
   [/^[ (]*(?:select|with|values)\b/, 'select'],
   [/^(?:insert|replace|load)\b/, 'insert'],
@@ -77,7 +84,8 @@ const AMBIGUOUS_BYTES = /[\x81-\xFE][\\`]/;
 const MOST_PIECES = 1_000;
 
 /** Most commands have none of this, and need no lexer. */
-const NOTABLE = /[@;]|_lock|_insert_id|found_rows|row_count|lastval|currval|previous/i;
+const NOTABLE =
+  /[@;]|_lock|_insert_id|found_rows|row_count|lastval|currval|previous|connection_id|processlist/i;
 const COMMON = /^[\t-\r ]*(?:(select)|(insert|replace)|(update|delete)|(commit$)|begin$)\b/i;
 const plain = (kind: StatementKind): Traits => ({ statements: [{ kind }], isSuspect: false });
 const PLAIN = {
