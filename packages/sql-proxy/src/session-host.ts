@@ -18,6 +18,7 @@ import type { SessionState } from './state/session-state.ts';
 import type { StatementBudget } from './statement-budget.ts';
 import type { InstanceLabel } from './statistics/instance-label.ts';
 import type { WaitingRoom } from './waiting-room.ts';
+import type { WriteQueue } from './write-queue.ts';
 
 /**
  * What can happen to a connection:
@@ -65,6 +66,7 @@ export interface SessionHost {
   readonly budget: StatementBudget;
   readonly spares: SpareConnections;
   readonly wayBack: WayBack;
+  readonly writes: WriteQueue;
   /** @param ids gets the connection's id, if it is a session's */
   connect(route: Route, ids?: ConnectionIds): ServerConnection;
   /** Returns whether the server has every write that was acknowledged before this call. */

@@ -39,6 +39,7 @@ import { ReadSpreader } from './spreading/read-spreader.ts';
 import type { PreparedStatement } from './state/prepared-statement.ts';
 import { SessionState } from './state/session-state.ts';
 import { idsShownBy } from './state/statement-traits.ts';
+import { isWrite } from './write-queue.ts';
 
 export interface SessionStart {
   readonly id: number;
@@ -63,6 +64,8 @@ const INDEPENDENT_OF_TRANSACTION = new Set<number>([
 ]);
 /** A switchover waits this many ms for a read, and then lets it finish on the old server. */
 const SHORT_READ = 250;
+/** A command whose client has disconnected is cut off at the proxy's first check after this many ms. */
+const LINGER = 1_000;
 
 export class Session implements SessionView, CommandOwner {
   readonly id: number;
@@ -82,6 +85,9 @@ export class Session implements SessionView, CommandOwner {
   /** The number of its last read on a replica, and whether it has begun another. */
   #lastReadAhead = 0;
   #isReadingAhead = false;
+  /** Its last statement has begun a transaction. */
+  #hasJustBegun = false;
+  #abandonedAt: number | undefined;
   allowsMultiStatements: boolean;
   state = new SessionState();
   isKilled = false;
@@ -229,7 +235,7 @@ export class Session implements SessionView, CommandOwner {
       const command = this.#reader.read(bytes, this.state);
       if (command.isWhole) this.client.input.drop(bytes);
       this.#on({ kind: 'received', command });
-    } else if (this.client.hasEnded) this.close();
+    } else if (this.client.hasEnded) this.#quit();
     else if (link !== undefined && this.#mustLeave(this.#verdict(false))) this.#work(() => this.#leave(link));
   }
 
@@ -240,6 +246,7 @@ export class Session implements SessionView, CommandOwner {
     if (!link.hasState) return this.#work(() => this.#logIn(link));
     if (this.#takesDetour(link, command) || !this.#isCurrent(link, command)) return;
     this.#host.waiting.remove(this);
+    if (!this.#hasTurn(command)) return;
     const handover = this.#spreader?.handoverFor(command, this.#placement(link));
     if (handover !== undefined) return this.#work(handover);
     const approval = approved
@@ -251,6 +258,13 @@ export class Session implements SessionView, CommandOwner {
       if (Buffer.isBuffer(outcome)) this.#answer(outcome);
       else if (link === this.#link) this.#on({ kind: 'approved', command: outcome });
     });
+  }
+
+  /** A transaction that may hold locks does not queue behind the writes that wait for them. */
+  #hasTurn({ traits }: ClientCommand): boolean {
+    const mayHoldLocks = this.state.isInTransaction && !this.#hasJustBegun;
+    if (traits === undefined || mayHoldLocks || !isWrite(traits)) return true;
+    return this.#host.writes.enter(this, () => this.advance());
   }
 
   /** Returns whether the command has gone to a replica, or has been answered for having lost its snapshot there. */
@@ -295,7 +309,7 @@ export class Session implements SessionView, CommandOwner {
   /** Passes on a long command or a file, as fast as the server takes it. */
   #whileRunning(running: RunningCommand): void {
     const { input } = this.client;
-    if (!input.isStreaming) return this.#closeIfAbandoned();
+    if (!input.isStreaming) return this.#lingerIfAbandoned();
     while (input.isStreaming && this.server?.isBackedUp === false) {
       const piece = input.nextPiece();
       if (piece === undefined) return this.#closeIfEnded();
@@ -320,6 +334,19 @@ export class Session implements SessionView, CommandOwner {
   #closeIfAbandoned(): void {
     const hasMore = this.client.input.size > 0 || forClient(this.#phase).kind === 'waiting';
     if (!hasMore || this.#link?.hasState !== true) this.#closeIfEnded();
+  }
+
+  /**
+   * Clients that give up and reconnect would keep an overloaded server busy with logins. So while clients come and go, a command whose client
+   * has disconnected gets a moment to end, which leaves a spare connection.
+   */
+  #lingerIfAbandoned(): void {
+    const { spares, clock } = this.#host;
+    if (!this.client.hasEnded || this.client.input.size > 0) return;
+    this.#abandonedAt ??= clock();
+    if (spares.isInDemand && clock() - this.#abandonedAt < LINGER) return;
+    spares.noteLeaving();
+    this.close();
   }
 
   #has(capability: number): boolean {
@@ -509,6 +536,7 @@ export class Session implements SessionView, CommandOwner {
     const own = phase.command.code === COMMAND.longData ? NO_RESPONSE : response;
     this.#on({ kind: 'answered', response: own });
     this.#host.waiting.remove(this);
+    this.#host.writes.leave(this);
     if (!phase.command.isWhole) this.client.input.beginStream('command');
     else if (own.length > 0) this.client.write(own);
   }
@@ -576,6 +604,9 @@ export class Session implements SessionView, CommandOwner {
     if (link === undefined || this.client.input.isStreaming) return this.close();
     this.#on({ kind: 'ended' });
     if (this.#isReadingAhead) this.noteReadAhead();
+    const last = running.command.traits?.statements.at(-1);
+    if (last !== undefined) this.#hasJustBegun = last.kind === 'begin';
+    this.#host.writes.leave(this);
     this.#host.record(this, running, !running.hasFailed);
     this.#idleReads.onCommandEnd();
     this.#spreader?.onCommandEnd(running);

@@ -51,7 +51,7 @@ export class SpareConnections {
     return this.#options.clock() - this.#left.before < TIMING.churn;
   }
 
-  /** Counts a client that has said goodbye. */
+  /** Counts a client that has left. */
   noteLeaving(): void {
     this.#left = { last: this.#options.clock(), before: this.#left.last };
   }

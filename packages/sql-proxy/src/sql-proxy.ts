@@ -31,6 +31,7 @@ import { StatementBudget } from './statement-budget.ts';
 import { examineStatement } from './statistics/examine-statement.ts';
 import { StatementRecorder, type RecorderOptions } from './statistics/statement-recorder.ts';
 import { WaitingRoom } from './waiting-room.ts';
+import { WriteQueue } from './write-queue.ts';
 import { DRAIN_TIMING } from './routing/update-feed.ts';
 
 /** All values are in ms. */
@@ -73,6 +74,7 @@ export class SqlProxy implements SessionHost {
   readonly budget = new StatementBudget(() => this.sessions);
   readonly spares: SpareConnections;
   readonly wayBack: WayBack;
+  readonly writes = new WriteQueue(() => performance.now());
   readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];
@@ -365,6 +367,7 @@ export class SqlProxy implements SessionHost {
     this.#sessions.delete(session.ids);
     session.ids.release();
     this.waiting.remove(session);
+    this.writes.leave(session);
     if (this.#sessions.size === 0) this.wayBack.close();
   }
 }

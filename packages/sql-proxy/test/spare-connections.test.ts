@@ -129,3 +129,38 @@ test('nor does one with an id that a client has asked for, or has seen in the pr
     assert.equal(await next.value('SELECT 1'), '1');
   }
 });
+
+test('a client that gives up on a statement leaves its connection, without its transaction', async () => {
+  await proxied.admin.query("DO GET_LOCK('gate', 100)");
+  await proxied.churn();
+  const client = await proxied.open();
+  await client.query('BEGIN; INSERT INTO t (v) VALUES (4711)');
+  const session = proxied.proxy.find(client.id) ?? assert.fail();
+  const id = session.server?.id;
+  void client.query("DO GET_LOCK('gate', 100)").catch(() => undefined);
+  await until('the statement runs', () => session.phase === 'running');
+  client.close();
+  await until('the proxy has noticed', () => session.client.hasEnded);
+  await proxied.admin.query("DO RELEASE_LOCK('gate')");
+  await until('the session has ended', () => session.phase === 'closed');
+  const next = await proxied.open();
+  assert.equal(
+    await next.value(
+      "SELECT CONCAT_WS(' ', COUNT(*), IS_FREE_LOCK('gate'), CONNECTION_ID()) FROM t WHERE v = 4711",
+    ),
+    `0 1 ${id}`,
+  );
+});
+
+test('a statement that does not end is cut off after its client has disconnected', async () => {
+  await proxied.churn();
+  const client = await proxied.open();
+  const session = proxied.proxy.find(client.id) ?? assert.fail();
+  void client.query('DO SLEEP(1000)').catch(() => undefined);
+  await until('the statement runs', () => session.phase === 'running');
+  client.close();
+  await until('the session has ended', () => {
+    proxied.skipped += 100;
+    return session.phase === 'closed';
+  });
+});

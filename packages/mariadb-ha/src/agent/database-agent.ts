@@ -276,14 +276,15 @@ export class DatabaseAgent {
   async #runProxy(signal: AbortSignal): Promise<void> {
     const { settings, coordination, searchPath, log } = this.#deps;
     const { membership, scratchFolder: folder } = settings;
-    const { addressOf } = coordination ?? {};
-    if (membership?.proxy === undefined || addressOf === undefined) return;
+    if (membership?.proxy === undefined || coordination?.addressOf === undefined) return;
+    const { addressOf, store } = coordination;
     const currentMembers = (): Membership['members'] | undefined => this.#member?.peers.all;
     const addresses = {
       ...membership.proxy,
       host: addressOf(membership.self) ?? '',
       addressOf,
       currentMembers,
+      untilChanged: (over: AbortSignal) => store.untilChanged(over),
     };
     const { children } = this;
     await runMemberProxy({ ...membership, ...addresses, folder, searchPath, log, children }, signal);

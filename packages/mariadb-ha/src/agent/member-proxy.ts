@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { messageOf, sleep, untilTick, type Log } from '@holdfast/base';
+import { messageOf, sleep, type Log } from '@holdfast/base';
 import { RuntimeSocket } from '@holdfast/base/haproxy';
 import { probeHaproxy, type ChildWatch } from '@holdfast/base/liveness';
 import {
@@ -16,8 +16,8 @@ import {
 import { writeProxyFiles } from '../cluster/proxy-files.ts';
 import { startTool } from '../programs/tools.ts';
 
-/** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
-const POLL_INTERVAL = 100;
+/** The delay after a command that HAProxy has not taken, and before it is restarted, in ms. */
+const RETRY_DELAY = 100;
 const RESTART_DELAY = 500;
 
 export const PROXY_TITLE = 'the HAProxy in front of the database';
@@ -31,6 +31,8 @@ export interface MemberProxyOptions extends Pick<
   readonly searchPath: string;
   /** Returns a member's current address. */
   readonly addressOf: (id: string) => string | undefined;
+  /** Resolves when an address or the members may have changed, and after a second at the latest. */
+  readonly untilChanged: (signal: AbortSignal) => Promise<void>;
   /** Returns the current members, which can be more than `members`. */
   readonly currentMembers?: () => ProxySpec['members'] | undefined;
   readonly log: Log;
@@ -66,7 +68,7 @@ async function syncAddresses(
   socket: RuntimeSocket,
   signal: AbortSignal,
 ): Promise<void> {
-  const { members, currentMembers, addressOf } = options;
+  const { members, currentMembers, addressOf, untilChanged } = options;
   const listed = new Set(members.map(({ id }) => id));
   const known = new Map<string, string>();
   // HAProxy may not be listening yet.
@@ -75,9 +77,11 @@ async function syncAddresses(
       () => true,
       () => false,
     );
+  const isNew = (id: string, host: string | undefined): host is string =>
+    host !== undefined && isIP(host) !== 0 && host !== known.get(id);
   const update = async ({ id, port, agentPort }: ProxySpec['members'][number]): Promise<void> => {
     const host = addressOf(id);
-    if (host === undefined || isIP(host) === 0 || host === known.get(id)) return;
+    if (!isNew(id, host)) return;
     const added = listed.has(id) ? [] : addServerCommands({ id, host, port, agentPort }, options);
     if (!(await send([...added, ...addressCommands({ id, host, port }, options)]))) return;
     listed.add(id);
@@ -88,6 +92,10 @@ async function syncAddresses(
     for (const member of current) await update(member);
     const removed = [...known.keys()].filter((id) => current.every((member) => member.id !== id));
     for (const id of removed) if (await send(disableCommands(id, options))) known.delete(id);
-    await sleep(untilTick(POLL_INTERVAL), signal);
+    // An address may also have changed while the commands were sent.
+    const isBehind = ({ id }: ProxySpec['members'][number]): boolean => isNew(id, addressOf(id));
+    await ((currentMembers?.() ?? members).some(isBehind)
+      ? sleep(RETRY_DELAY, signal)
+      : untilChanged(signal));
   }
 }

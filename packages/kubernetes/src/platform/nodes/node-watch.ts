@@ -1,6 +1,6 @@
 /** Probes the nodes that have pods of an App, and reads the Leases of those that do not answer. Every controller does, so that a new leader knows at once. */
-import { get, type ClientRequest } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import { Agent, get } from 'node:http';
+import { connect } from 'node:net';
 import { errorCode, sleep, type Log } from '@holdfast/base';
 import { LIVE_PATH } from '@holdfast/base/liveness';
 import { RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
@@ -100,14 +100,19 @@ function textsOf(verdicts: NodeVerdicts): Map<string, string> {
 /** Only a dead or partitioned node causes these errors. Any other means that something has answered. */
 const NO_ANSWER = new Set(['ABORT_ERR', 'ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH']);
 
+/** A connection that has not answered is still in use, so the next round opens a new one. */
+const keptConnections = new Agent({ keepAlive: true, maxFreeSockets: 1, timeout: PROBE_TIMEOUT });
+
 function probe({ host, port, isOwn }: ProbeTarget, answered: () => void): void {
   const options = { host, port, signal: AbortSignal.timeout(PROBE_TIMEOUT) };
-  const sent: Socket | ClientRequest = isOwn
-    ? get({ ...options, path: LIVE_PATH, agent: false })
-    : connect(options);
-  sent.once(isOwn ? 'response' : 'connect', () => {
-    answered();
-    sent.destroy();
-  });
+  const sent = isOwn
+    ? get({ ...options, path: LIVE_PATH, agent: keptConnections }, (response) => {
+        answered();
+        response.on('error', () => undefined).resume();
+      })
+    : connect(options, () => {
+        answered();
+        sent.destroy();
+      });
   sent.on('error', (error: unknown) => NO_ANSWER.has(errorCode(error) ?? '') || answered());
 }
