@@ -9,6 +9,7 @@ import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
 import { commands } from './commands.ts';
 import { continuity } from './continuity.ts';
+import { connectCluster } from './connect-cluster.ts';
 import { databaseCluster } from './database-cluster.ts';
 import { databaseRest } from './database-rest.ts';
 import { database, galera } from './database.ts';
@@ -96,6 +97,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'site-move': siteMove,
   volumes,
   overload,
+  'connect-cluster': connectCluster,
   'database-cluster': databaseCluster,
   kubernetes,
   'operations-cluster': operationsCluster,

@@ -267,8 +267,6 @@ class Shop {
         topology: 'replication',
         instances: SERVERS,
         memory: '128Mi',
-        // A thousand writes to one table at once starve a pod on two cores for longer than the default.
-        failoverTimeout: '20s',
         settings: { max_connections: 3_000 },
         accounts: named(accounts, 'person', { access: 'read' }),
         initialData: tables.map((table) => `./${table}.sql`),

@@ -74,7 +74,7 @@ export class SqlProxy implements SessionHost {
   readonly budget = new StatementBudget(() => this.sessions);
   readonly spares: SpareConnections;
   readonly wayBack: WayBack;
-  readonly writes = new WriteQueue(() => performance.now());
+  readonly writes = new WriteQueue(() => this.clock());
   readonly recorder: StatementRecorder | undefined;
   readonly #options: SqlProxyOptions;
   readonly #listeners: Server[] = [];

@@ -9,6 +9,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MOST_WAITING } from '../src/waiting-room.ts';
+import { WRITE_LIMITS } from '../src/write-queue.ts';
 import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 import { makeGroupCertificate } from '@holdfast/mariadb/accounts';
 import { randomFrom } from '@holdfast/testing/random';
@@ -442,4 +443,22 @@ test('bad packets close only their own connection', async () => {
   await once(flood.end(bytes([0xff, 0xff, 0xff, 1], randomBytes(1_000))), 'close').catch(() => undefined);
   assert.equal(await client.value('SELECT 1'), '1');
   await until('nothing is left of them', () => proxied.proxy.counts.connections === 1);
+});
+
+test('a burst of writes reaches the server in turns, and does not hold up the transaction that it waits for', async (t) => {
+  proxied.frozenAt = performance.now();
+  t.after(() => (proxied.frozenAt = undefined));
+  await client.query('BEGIN');
+  await client.query('INSERT INTO t VALUES (0)');
+  await client.query('SELECT id FROM t FOR UPDATE');
+  const writers = await Promise.all(Array.from({ length: WRITE_LIMITS.atOnce + 5 }, () => proxied.open()));
+  const writes = writers.map((writer, n) => writer.query(`INSERT INTO t VALUES (${n + 1})`));
+  const inPhase = (wanted: string): number =>
+    proxied.proxy.sessions.filter(({ phase }) => phase === wanted).length;
+  await until('all have arrived', () => inPhase('running') + inPhase('waiting') === writers.length);
+  assert.equal(inPhase('waiting'), 5);
+  await client.query('INSERT INTO t VALUES (-1)');
+  await client.query('COMMIT');
+  await Promise.all(writes);
+  assert.equal(await client.value('SELECT COUNT(*) FROM t'), String(writers.length + 2));
 });
