@@ -1,13 +1,10 @@
 /** Compares PHP's connect, query and close through a pod's SQL proxy with a direct connection to the primary, which has to use TLS. */
 import { execFile, execFileSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { RESOURCE_TYPES } from '@holdfast/kube';
-import { PORTS, type Pod } from '@holdfast/kubernetes/drills';
+import { PORTS } from '@holdfast/kubernetes/drills';
 import { parseConnectionUrl } from '@holdfast/mariadb';
 import { startHoldfast } from '../e2e/kubernetes/support/holdfast.ts';
-import { processesOf } from '../e2e/kubernetes/support/pod-processes.ts';
 import { ReplicatedApp } from '../e2e/kubernetes/support/replicated-app.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
@@ -40,10 +37,8 @@ export const connectCluster: Bench = {
       instances: SERVERS,
     });
     await app.well(SERVERS);
-    const selector = { namespace: app.namespace, labelSelector: 'holdfast.dev/service=notes' };
-    const { items } = await holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, selector);
-    const { pid, url } = await instanceIn(items);
-    const proxied = { ...parseConnectionUrl(url), tls: false };
+    const { pid, env } = await app.instance();
+    const proxied = { ...parseConnectionUrl(env['DATABASE_URL'] ?? ''), tls: false };
     const direct = { ...proxied, host: (await app.primary()).status?.podIP, port: PORTS.member, tls: true };
     const measurements: Measurement[] = [];
     for (const workers of WORKERS) {
@@ -66,15 +61,6 @@ export const connectCluster: Bench = {
     return measurements;
   },
 };
-
-/** Finds a service's own process, and its `DATABASE_URL`. */
-async function instanceIn(pods: readonly Pod[]): Promise<{ pid: number; url: string }> {
-  for (const { pid } of (await Promise.all(pods.map((pod) => processesOf(pod)))).flat()) {
-    const url = /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(await readFile(`/proc/${pid}/environ`, 'utf8'))?.[1];
-    if (url !== undefined) return { pid, url };
-  }
-  throw new Error('no instance has a DATABASE_URL');
-}
 
 /** Runs this machine's PHP in the network of a process, and returns the time for one round. */
 async function microsecondsOf(pid: number, target: object, workers: number): Promise<number> {

@@ -1,5 +1,6 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { valueAt } from '@holdfast/base';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { conditionOf, namesOf, PORTS, type Pod } from '@holdfast/kubernetes/drills';
@@ -10,6 +11,7 @@ import { until } from '@holdfast/testing/until';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { AddressWriters, clusterResolver } from './address-writers.ts';
 import type { Holdfast } from './holdfast.ts';
+import { processesOf } from './pod-processes.ts';
 import { onCluster } from './shop-folder.ts';
 import { TestApp } from './test-app.ts';
 
@@ -48,10 +50,10 @@ export class ReplicatedApp implements AsyncDisposable {
     return app;
   }
 
-  apply(database: DatabaseSpec): Promise<void> {
+  apply(database: DatabaseSpec, service: object = {}): Promise<void> {
     const notes = { image: 'localhost/notes:1', health: { ready: '/ready' }, instances: { min: 1, max: 1 } };
     return this.#app.applySpec({
-      services: { notes },
+      services: { notes: { ...notes, ...service } },
       database: { memory: '32Mi', storage: '256Mi', ...database },
       migrations: { path: './migrations', configMap: 'migrations' },
     });
@@ -137,6 +139,17 @@ export class ReplicatedApp implements AsyncDisposable {
   /** Of the database. */
   pods(): Promise<readonly Pod[]> {
     return this.#app.pods('database');
+  }
+
+  /** Returns the process of the service's one instance, and its environment. */
+  async instance(): Promise<{ pid: number; env: Record<string, string> }> {
+    const pods = (await this.#app.pods('notes')).filter(({ metadata }) => !metadata.deletionTimestamp);
+    for (const { pid } of (await Promise.all(pods.map((pod) => processesOf(pod)))).flat()) {
+      const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
+      const env = Object.fromEntries(variables.map((entry) => entry.split(/=(.*)/s)));
+      if (env.DATABASE_URL !== undefined) return { pid, env };
+    }
+    throw new Error('no instance has a DATABASE_URL');
   }
 
   anotherPrimary(before: Pod): Promise<void> {

@@ -94,8 +94,31 @@ soak(
       async () => (await value(reader, 'SELECT @@read_only + 0')) === 1,
     );
     connections.push(reader);
+    using checked = new DisposableStack();
+    const other = checked.adopt(await open(await variable(app, 'web', 'DATABASE_READ_URL')), (one) =>
+      one.destroy(),
+    );
+    const isStale = async (): Promise<boolean> => {
+      const least = inserted;
+      return Number(await value(other, 'SELECT COUNT(*) FROM item')) < least;
+    };
+    // A lock on the table keeps a replica from applying the inserts.
+    const isStaleBehindLock = async (): Promise<boolean> => {
+      await until('it reads on a replica', async () => (await value(other, 'SELECT @@read_only + 0')) === 1);
+      const port = String(await value(other, 'SELECT @@port'));
+      const holder = await open(Object.assign(new URL(await urlOf(app, 'web')), { port }).href);
+      using _ = { [Symbol.dispose]: () => holder.destroy() };
+      await holder.query('BEGIN');
+      await holder.query('SELECT COUNT(*) FROM item LOCK IN SHARE MODE');
+      const goal = inserted + 2;
+      await until('more rows are inserted', () => inserted >= goal);
+      return await isStale();
+    };
+    await change('topology: replication, staleReads: true');
+    await until('a read is stale', isStaleBehindLock);
+    await change('topology: replication, failoverTimeout: 3s');
+    assert.equal(await isStaleBehindLock(), false);
     for (const database of [
-      'topology: replication, failoverTimeout: 3s',
       'topology: galera',
       'topology: galera, writers: all',
       'topology: single',

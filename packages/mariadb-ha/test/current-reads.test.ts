@@ -223,9 +223,9 @@ test('a session that has read an unacknowledged write on a replica waits for it 
   assert.equal(await reading, 1);
 });
 
-async function findsStaleRead(isGalera: boolean): Promise<void> {
+async function findsStaleRead(isGalera: boolean, isMultiPrimary = false): Promise<void> {
   await using database = await ReplicatedDatabase.create(isGalera ? 3 : 2, {
-    ...(isGalera && { isGalera }),
+    ...(isGalera && { isGalera, isMultiPrimary }),
     env: { HOLDFAST_STALE_READS: 'on' },
   });
   await start(database);
@@ -236,6 +236,17 @@ async function findsStaleRead(isGalera: boolean): Promise<void> {
 
 test('with staleReads there is no barrier, and the checker notices', () => findsStaleRead(false));
 soak('it notices on Galera too', () => findsStaleRead(true));
+soak('and with writers: all', () => findsStaleRead(true, true));
+
+soak('with writers: all, a read sees what another server has acknowledged', async () => {
+  await using database = await ReplicatedDatabase.create(3, { isGalera: true, isMultiPrimary: true });
+  await start(database);
+  using proxy = await SqlProxyAddress.open(database);
+  await using readers = new RegisterReaders(proxy.url, [proxy.readUrl]);
+  for (let done = 0; done < 50_000; done += BATCH) await readers.goOn(BATCH, 'reads');
+  const { stale, backward, failed } = readers.counts;
+  assert.deepEqual({ stale, backward, failed }, { stale: 0, backward: 0, failed: 0 });
+});
 
 /** Each step is followed by this many reads at the read addresses on replicas, and by about as many spread ones. */
 const READS_PER_STEP = Number(process.env['HOLDFAST_READS'] ?? 40_000);

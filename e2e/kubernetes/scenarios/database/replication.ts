@@ -3,10 +3,13 @@
  * are killed, partitioned and replaced, and no acknowledged write is lost. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { before, it } from 'node:test';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import type { Pod } from '@holdfast/kubernetes/drills';
 import { comparisonStatus } from '@holdfast/mariadb-ha/status';
+import { REGISTER } from '@holdfast/mariadb-ha/testing/clients/register-readers';
 import type { AddressWriters } from '../../support/address-writers.ts';
 import type { Holdfast } from '../../support/holdfast.ts';
 import { sharedHoldfast } from '../../support/journey.ts';
@@ -16,6 +19,7 @@ import { borrowSingleServer } from './installations.ts';
 
 const SERVERS = 3;
 const REPLICATION = { topology: 'replication', instances: SERVERS };
+const CHECKER = `${import.meta.dirname}/../../support/register-program.ts`;
 
 export function replication(resources: AsyncDisposableStack): void {
   let holdfast: Holdfast;
@@ -116,6 +120,35 @@ export function replication(resources: AsyncDisposableStack): void {
       await app.grow({ ...REPLICATION, instances: SERVERS + 1 }, writers);
       await app.become(REPLICATION);
     }));
+
+  it("spreads the reads of a pod's proxy, and none is stale through a switchover", async (t) => {
+    const sql = (text: string): Promise<string> => app.verb('database', 'shell', '-e', text);
+    await sql(REGISTER);
+    await app.apply(REPLICATION, { spreadReads: true });
+    await app.ready();
+    const { pid, env } = await app.instance();
+    const checker = spawn('nsenter', ['--net', `--target=${pid}`, process.execPath, CHECKER], {
+      env: { ...env, PATH: process.env['PATH'] },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    t.after(async () => {
+      checker.kill();
+      await sql('DROP TABLE register');
+      await app.become(REPLICATION);
+    });
+    const reports = createInterface(checker.stdout)[Symbol.asyncIterator]();
+    const goOn = async (): Promise<void> => {
+      checker.stdin.write('\n');
+      const { stale, backward, failed } = JSON.parse((await reports.next()).value);
+      assert.deepEqual({ stale, backward, failed }, { stale: 0, backward: 0, failed: 0 });
+    };
+    await goOn();
+    await app.verb('database', 'switchover');
+    await goOn();
+    await app.until('reads have been spread', async () =>
+      /% on replicas/.test(await app.verb('database', 'queries')),
+    );
+  });
 
   it('rotates its passwords and its certificate while clients write', async (t) => {
     const before = new Map(await app.secrets());
