@@ -196,7 +196,8 @@ const PARTS: Readonly<Record<string, (shop: Shop, size: Size) => Promise<void>>>
       await shop.ask('start', { sql: first, from: 1, to: 2 });
       await delay(200);
       await shop.ask('start', { sql: others, from: 2, to });
-      await delay(1_000);
+      // The SQL proxy lets writes that wait for a lock through in turns.
+      await delay(2_500);
       let blocker = '';
       const top = async (): Promise<void> => {
         const { connections } = JSON.parse(await shop.must('database', 'top', '--json')) as Top;

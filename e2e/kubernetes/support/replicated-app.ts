@@ -147,9 +147,10 @@ export class ReplicatedApp implements AsyncDisposable {
     for (const { pid } of (await Promise.all(pods.map((pod) => processesOf(pod)))).flat()) {
       const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
       const env = Object.fromEntries(variables.map((entry) => entry.split(/=(.*)/s)));
-      if (env.DATABASE_URL !== undefined) return { pid, env };
+      // The sidecar has a DATABASE_URL too, which leads past its proxy.
+      if (env.DATABASE_READ_URL !== undefined) return { pid, env };
     }
-    throw new Error('no instance has a DATABASE_URL');
+    throw new Error('no instance has a DATABASE_READ_URL');
   }
 
   anotherPrimary(before: Pod): Promise<void> {
