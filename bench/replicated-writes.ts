@@ -1,11 +1,12 @@
 /**
  * Compares single-row INSERTs through `DATABASE_URL` with those to stock MariaDB. Only one setup runs at a time, so that idle agents take no
- * CPU from the baseline.
+ * CPU from the baseline. Each server has the same CPU quota, which stands for its node. `WRITE_QUOTAS=off` lets them share the machine.
  */
 import { pollUntil } from '@holdfast/base';
 import type { SeveralServers } from '@holdfast/mariadb/options';
 import type { Bench } from './bench.ts';
 import { format, median, spread, type Measurement } from './measurement.ts';
+import { limit } from './reads.ts';
 import { sysbench } from './sysbench.ts';
 import { holdfast, runSql, stockGalera, stockReplication, type StartServers } from './three-servers.ts';
 
@@ -56,6 +57,7 @@ async function* turnsOf(start: StartServers): AsyncGenerator<Turn> {
     sysbench(writeUrl, [...WORKLOAD, `--threads=${clients}`, `--time=${seconds}`, 'run']);
   await sysbench(writeUrl, [...WORKLOAD, 'prepare']);
   await write(1, WARM_UP_SECONDS);
+  if (process.env['WRITE_QUOTAS'] !== 'off') await limit(resources, adminUrls);
   for (const clients of CLIENTS) {
     const report = await write(clients, SECONDS);
     const figure = (label: string): number => Number(new RegExp(`${label}:\\s+([\\d.]+)`).exec(report)?.[1]);
