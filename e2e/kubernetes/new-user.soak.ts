@@ -2,6 +2,7 @@
 import { disasterRecovery } from './scenarios/new-user/disaster-recovery.ts';
 import { documentedCommands } from './scenarios/new-user/documented-commands.ts';
 import { firstDeploy } from './scenarios/new-user/first-deploy.ts';
+import { installation } from './scenarios/new-user/installation.ts';
 import { lostMachine } from './scenarios/new-user/lost-machine.ts';
 import { journey } from './support/journey.ts';
 
@@ -9,6 +10,7 @@ import { journey } from './support/journey.ts';
 journey(
   { nodes: 2 },
   {
+    installation,
     'documented-commands': documentedCommands,
     'first-deploy': firstDeploy,
     'lost-machine': lostMachine,

@@ -8,10 +8,13 @@ import { createInterface } from 'node:readline';
 import { before, it } from 'node:test';
 import { parse } from 'yaml';
 import { repository } from '../../../../test/cluster/run-script.ts';
+import { freePort } from '@holdfast/testing/free-port';
+import { gettingStarted, responsesIn, stepsOf } from '../../../machine/tutorial/page-steps.ts';
 import { startDistribution } from '../../support/distribution.ts';
 import {
   BASE,
   CACHE,
+  installPackage,
   newUser,
   NODE,
   removeHoldfast,
@@ -24,7 +27,7 @@ import {
 /** What cannot run here. The page must say so in these words. */
 const NOT_RUN = {
   sections: ['Cluster recipes'],
-  commands: ['kind create cluster', 'docker login registry.example'],
+  commands: ['docker login registry.example'],
   notices: [
     /`kind create cluster` and `docker login` were not run/,
     /Buildah stands in for `docker build` and `docker push`/,
@@ -41,9 +44,15 @@ esac
 exit 127\n`,
   'bin/helm': `#!/bin/sh\nexec "${CACHE}/helm4" "$@"\n`,
   'bin/kubectl': `#!/bin/sh\nexec "${CACHE}/kubectl" "$@"\n`,
+  'guestbook/package.json': '{}',
+  // The page on installing with Helm takes the reader's own application for granted.
+  'shop/server.js': `require('node:http').createServer((_, response) => response.end('Hello')).listen(process.env.PORT);
+process.on('SIGTERM', () => process.exit());\n`,
+  'shop/Dockerfile': `FROM ${NODE}\nCOPY server.js /\nUSER 10001\nCMD ["node", "/server.js"]\n`,
 };
 
-const page = ['getting-started/kubernetes-quick-start', 'kubernetes/installation', 'kubernetes/clouds']
+const quickStart = gettingStarted('kubernetes-quick-start');
+const page = ['kubernetes/installation', 'kubernetes/clouds']
   .map((name) => readFileSync(join(repository, `docs/${name}.md`), 'utf8'))
   .join('\n');
 /** The blocks that have not been run yet. */
@@ -68,7 +77,10 @@ export function documentedCommands(resources: AsyncDisposableStack): void {
       1,
     );
     assert.equal(block?.section, section);
-    const script = block.script
+    return succeeded(await shell(forThisMachine(block.script))).output;
+  }
+  function forThisMachine(script: string): string {
+    return script
       .split('\n')
       .filter((line) => !NOT_RUN.commands.includes(line))
       .join('\n')
@@ -77,7 +89,6 @@ export function documentedCommands(resources: AsyncDisposableStack): void {
       // The test cluster does not enforce NetworkPolicies, which must be all that doctor objects to.
       .replace(/^holdfast doctor .*/m, `[ "$($& | grep ✘ | grep -v 'network policies')" = '' ]`)
       .replaceAll('docker.io/library/node:26-slim', NODE);
-    return succeeded(await shell(script)).output;
   }
   async function followAll(section: string): Promise<string> {
     let output = await followNext(section);
@@ -110,8 +121,8 @@ export function documentedCommands(resources: AsyncDisposableStack): void {
   });
 
   it('reports which of them were not run', () => {
-    for (const notice of NOT_RUN.notices) assert.match(page.replaceAll('\n', ' '), notice);
-    for (const command of NOT_RUN.commands) assert.ok(page.includes(`\n${command}\n`), command);
+    for (const notice of NOT_RUN.notices) assert.match((quickStart + page).replaceAll('\n', ' '), notice);
+    for (const command of NOT_RUN.commands) assert.ok(quickStart.includes(`\n${command}\n`), command);
   });
 
   it('begins where doctor names a chart that exists, and the images to set', async () => {
@@ -122,22 +133,32 @@ export function documentedCommands(resources: AsyncDisposableStack): void {
     assert.equal(chart, join(user.folder, 'node_modules/holdfast/charts/holdfast'), output);
   });
 
-  it('takes an empty folder to a local cluster', async () => {
-    await followNext('From a folder to a cluster');
-    assert.match(
-      await followNext('From a folder to a cluster'),
-      /holdfast init.*\] load .*\] install the controller/s,
-    );
-    assert.equal(await response(), 'Hello');
-  });
-
-  it('deploys through a registry', async () => {
-    assert.match(await followAll('From a folder to a cluster'), /\] push \S+\/team\/shop-/);
-    assert.equal(await response(), 'Hello');
+  it("takes the tutorial's guestbook to a cluster, through a release and the loss of the primary's pod", async (t) => {
+    const steps = stepsOf(quickStart.replaceAll('8080', String(await freePort())));
+    const follow = async (responses = 0): Promise<string> => {
+      const step = steps.shift() ?? assert.fail();
+      const script = forThisMachine(step.script).replace(/ &$/m, ' & echo $! > ~/open.pid');
+      const { output, stdout } = succeeded(await shell(script));
+      t.diagnostic(`${step.title}\n${output.replaceAll(/^( {4}|\+).*\n/gm, '')}`);
+      assert.equal(responsesIn(step.shown).length, responses);
+      assert.deepEqual(responsesIn(stdout), responsesIn(step.shown));
+      return output;
+    };
+    t.after(() => shell('kill $(cat ~/open.pid)'));
+    await installPackage(join(user.folder, 'guestbook'));
+    succeeded(await shell(`cd ~/guestbook\n${stepsOf(gettingStarted('tutorial'))[0]?.script}`));
+    await follow();
+    assert.match(await follow(3), /\] load .*\] install the controller/s);
+    await follow(1);
+    assert.match(await follow(1), /^guestbook-database-[12] +primary/m);
+    assert.match(await follow(), /\] push \S+\/team\/guestbook-/);
+    await follow();
+    assert.deepEqual(steps, []);
   });
 
   it('installs the controller and the application with Helm', async () => {
-    await removeHoldfast(user.cluster, 'shop');
+    await removeHoldfast(user.cluster, 'guestbook');
+    succeeded(await shell('cd ~/shop'));
     const output = await followAll('With Helm');
     assert.match(output, /service\/shop-router/);
     assert.equal(await response(), 'Hello');

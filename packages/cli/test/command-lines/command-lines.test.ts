@@ -31,7 +31,7 @@ const NOT_COMMANDS =
 
 /** The files that only one platform runs, and the pages about only one. All others are shared. */
 const PLACES: Readonly<Record<Platform, RegExp>> = {
-  machine: /^packages\/(.*\/)?(machine|acme)\/|^docs\/.*\/(tutorial|starting-at-boot)\./,
+  machine: /^packages\/(.*\/)?(machine|acme)\/|^docs\/.*\/(tutorial|one-server|starting-at-boot)\./,
   Kubernetes: /^charts\/|^packages\/(.*\/)?(kubernetes|kube)\/|^docs\/(.*\/)?kubernetes/,
 };
 const NAMED: Readonly<Record<Platform, RegExp>> = {
