@@ -23,7 +23,8 @@ import { helmUpgrade } from './controller/helm-upgrade.ts';
 import { checkedControllerPlan, installController } from './controller/install-controller.ts';
 import { createNamespace } from './create-namespace.ts';
 import { buildCommand, findBuilder } from './images/builder.ts';
-import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
+import { nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
+import { isLocalCluster } from './images/local-clusters.ts';
 import { migrationsImage } from './images/migrations-image.ts';
 import { findLogin } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
@@ -77,8 +78,8 @@ export async function planPreparation(
   const { target, cluster, file } = inputs;
   const { client, namespace } = cluster;
   const registry = address === undefined ? undefined : await withLogin(parseRegistry(address), target);
-  const load = loadCommand((await withExplicitContext(target)).context ?? '');
-  if (registry === undefined && load === undefined) return undefined;
+  const { context = '' } = await withExplicitContext(target);
+  if (registry === undefined && !isLocalCluster(context)) return undefined;
   // Files that cannot be sent are reported before any build.
   const unbuilt = withImages(file, () => undefined);
   await bundleOf(
@@ -88,7 +89,9 @@ export async function planPreparation(
   await requirePrerequisites({ client, namespace, app: file.app }, target.notify);
   const nodes = (await client.list<Node>(RESOURCE_TYPES.Node).catch(unlessForbidden))?.items ?? [];
   const store =
-    registry === undefined ? nodeStore(load ?? [], nodes, target) : registryStore(registry, target);
+    registry === undefined
+      ? nodeStore({ context, nodes, system: process.platform }, target)
+      : registryStore(registry, target);
   return planSteps(inputs, { store, registry, ...(await nodeChoice(inputs, nodes)) });
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { OperationError, valueAt } from '@holdfast/base';
 import type { KubeObject } from '@holdfast/kube';
 import { builderFolder, pushCommand, saveCommand, type Builder } from './builder.ts';
+import { loadCommands, type LocalCluster } from './local-clusters.ts';
 import { digestOfTag, type Registry } from './registry.ts';
 import { runFolded, type ToolContext } from './run-tool.ts';
 
@@ -48,20 +49,9 @@ export function registryStore(registry: Registry, context: ToolContext): ImageSt
   };
 }
 
-/** Recognises kind, k3d and minikube by the names that they give their contexts. The archive is the last argument. */
-export function loadCommand(context: string): string[] | undefined {
-  const [, tool, name] = /^(kind|k3d)-(.+)$/.exec(context) ?? [];
-  if (tool === 'kind') return ['kind', 'load', 'image-archive', `--name=${name}`];
-  if (tool === 'k3d') return ['k3d', 'image', 'import', `--cluster=${name}`];
-  return context === 'minikube' ? ['minikube', 'image', 'load', '--profile=minikube'] : undefined;
-}
-
 /** A node reports only its 50 largest images, so a small one may be loaded again. */
-export function nodeStore(
-  load: readonly string[],
-  nodes: readonly KubeObject[],
-  context: ToolContext,
-): ImageStore {
+export function nodeStore(cluster: LocalCluster, context: ToolContext): ImageStore {
+  const { nodes } = cluster;
   const store = { prefix: 'localhost' };
   return {
     ...store,
@@ -77,7 +67,8 @@ export function nodeStore(
       try {
         const archive = join(folder, 'image.tar');
         await runFolded(saveCommand(builder, taggedName(store, image), archive), context);
-        await runFolded([...load, archive], context);
+        for (const { command, input } of loadCommands(cluster, archive))
+          await runFolded(command, context, input);
         return taggedName(store, image);
       } finally {
         await rm(folder, { recursive: true, force: true });

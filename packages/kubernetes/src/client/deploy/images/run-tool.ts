@@ -1,19 +1,30 @@
 /** Runs the programs that build, push and load images. No shell is involved, so arguments stay text. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { errorCode, OperationError, UserError } from '@holdfast/base';
 import type { Target } from '@holdfast/client';
 
 export type ToolContext = Pick<Target, 'env' | 'interrupted' | 'notify'>;
 
-/** Shows the program's output as progress. @throws UserError when it is not installed, OperationError when it fails */
+/**
+ * Shows the program's output as progress.
+ * @param inputFile its standard input
+ * @throws UserError when it is not installed, OperationError when it fails
+ */
 export async function runTool(
   [program = '', ...args]: readonly string[],
   { env, interrupted, notify }: ToolContext,
+  inputFile?: string,
 ): Promise<void> {
-  const child = spawn(program, args, { env, signal: interrupted, stdio: ['ignore', 'pipe', 'pipe'] });
-  for (const input of [child.stdout, child.stderr])
+  await using file = inputFile === undefined ? undefined : await open(inputFile);
+  const child = spawn(program, args, {
+    env,
+    signal: interrupted,
+    stdio: [file?.fd ?? 'ignore', 'pipe', 'pipe'],
+  });
+  for (const input of [child.stdout, child.stderr].filter((stream) => stream !== null))
     createInterface({ input }).on('line', (line) => notify(`    ${line}`));
   await once(child, 'close').catch((error: unknown) => {
     if (errorCode(error) === 'ENOENT') throw new UserError(`${program} is not installed, or not in PATH`);
@@ -29,12 +40,16 @@ export async function runTool(
 const PROGRESS_INTERVAL = 15_000;
 
 /** Like `runTool`, but it shows only the latest line now and then, and the whole output if the program fails. */
-export async function runFolded(command: readonly string[], context: ToolContext): Promise<void> {
+export async function runFolded(
+  command: readonly string[],
+  context: ToolContext,
+  inputFile?: string,
+): Promise<void> {
   const { notify, interrupted } = context;
   const lines: string[] = [];
   const timer = setInterval(() => notify(lines.at(-1) ?? '    …'), PROGRESS_INTERVAL);
   try {
-    await runTool(command, { ...context, notify: (line) => void lines.push(line) });
+    await runTool(command, { ...context, notify: (line) => void lines.push(line) }, inputFile);
   } catch (error) {
     if (!interrupted.aborted && lines.length > 0) notify(lines.join('\n'));
     throw error;
