@@ -383,7 +383,7 @@ spec:
                           start:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: "How long an instance may take to become ready. Default: 30s."
+                            description: How long an instance may take to become ready, by default 30s, or longer on an overloaded machine.
                           timeout:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$

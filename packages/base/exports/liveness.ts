@@ -9,6 +9,14 @@ export {
 } from '../src/liveness/hang-watch.ts';
 export { respondWhenLive, serveLive } from '../src/liveness/live-server.ts';
 export { LoopProgress } from '../src/liveness/loop-progress.ts';
+export { afterSighting, fullPatience, type Patience, type Sighting } from '../src/liveness/patience.ts';
+export {
+  childrenLimit,
+  killWhenStuck,
+  patientLimit,
+  processLimit,
+  type PatientLimit,
+} from '../src/liveness/patient-limit.ts';
 export { masterSocket, masterSocketArguments, probeGreeting, probeHaproxy } from '../src/liveness/probes.ts';
 export {
   killedText,
@@ -18,4 +26,9 @@ export {
   silenceText,
   STALLED_TEXT,
 } from '../src/liveness/silence-text.ts';
-export { threadsOf, threadsWithChildren } from '../src/liveness/thread-activity.ts';
+export {
+  threadsOf,
+  threadsOfTree,
+  threadsWithChildren,
+  type ThreadActivity,
+} from '../src/liveness/thread-activity.ts';

@@ -10,9 +10,8 @@ import {
 } from '@holdfast/kubernetes/deploy';
 import { checkStore } from './backup/check-store.ts';
 import { targetOf, type CommandContext } from './command.ts';
-import { followRollout, type FollowOptions } from './display/follow-rollout.ts';
+import { followRollout, timeoutOf, type FollowOptions } from './display/follow-rollout.ts';
 import { print, printJson } from './display/output.ts';
-import { durationOf } from './duration-option.ts';
 
 export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: boolean };
 
@@ -25,7 +24,7 @@ const SMOKE_TIMEOUT = '30s';
 export async function deploy(options: DeployOptions, context: CommandContext): Promise<number> {
   if (options.dryRun === true) return preview(options, context);
   // A mistake in this option must not surface only after the builds.
-  durationOf('--timeout', options.timeout);
+  timeoutOf(options);
   const { rollout, isPrepared, hasSmokeRequests, store } = await deployApp(
     targetOf(options, context),
     options,
@@ -68,7 +67,7 @@ export async function release(
   options: ReleaseOptions,
   context: CommandContext,
 ): Promise<number> {
-  durationOf('--timeout', options.timeout);
+  timeoutOf(options);
   const images = Object.fromEntries(changes.map(parseChange));
   return followRollout(
     await releaseImages(targetOf(options, context), images, options.recreate),
@@ -78,7 +77,7 @@ export async function release(
 }
 
 export async function rollback(options: ReleaseOptions, context: CommandContext): Promise<number> {
-  durationOf('--timeout', options.timeout);
+  timeoutOf(options);
   return followRollout(await rollBack(targetOf(options, context), options.recreate), options, context);
 }
 

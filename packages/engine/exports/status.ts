@@ -79,5 +79,6 @@ export { describeStep, stepLength } from '../src/scaling/canary/verdict.ts';
 export { requireService, requireWithinBounds } from '../src/scaling/override-checks.ts';
 export type { RolloutRequest, RolloutRequests } from '../src/scaling/rollout-request.ts';
 export { longestRelease } from '../src/release/longest-release.ts';
+export { sightingOf } from '../src/release/milestones.ts';
 export type { ReleaseReport, ServiceReport } from '../src/platform/release-report.ts';
 export { adviceFor } from '../src/platform/combined-migrations.ts';

@@ -101,6 +101,7 @@ logs: { size: 1M }
       G: { kind: 'service', service: 'web', key: 'G' },
     },
     health: { ready: '/login/ready', live: '/live', start: 60_000 },
+    hasStartLimit: true,
     stateful: {
       key: { kind: 'header', name: 'x-user' },
       table: 'steady',

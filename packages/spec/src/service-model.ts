@@ -150,6 +150,8 @@ export interface Service {
   readonly placement?: Placement;
   readonly podPatch?: Readonly<Record<string, unknown>>;
   readonly health: Health;
+  /** Set if the file gives `health.start`, which then holds however slow the machine is. */
+  readonly hasStartLimit?: true;
   /** Present when instances keep their users' sessions in memory. */
   readonly stateful?: Stateful;
   readonly rollout?: RolloutSteps;

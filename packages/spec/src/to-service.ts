@@ -38,6 +38,7 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
     ...defined({ hostNames: service.hostNames, publish: service.publish }),
     env: mapValues(service.env, toSource),
     health: toHealth(service),
+    ...(service.health.start === undefined ? {} : { hasStartLimit: true }),
     ...defined({ resources: toResources(reserved, file.resources, service.resources) }),
     ...(service.port === 'none' ? { isWorker: true } : {}),
     ...toAccess(service),
@@ -131,14 +132,17 @@ function namedPortsOf({
   return { [HEALTH_PORT_NAME]: { port: health.port }, ...ports };
 }
 
+/** The default of `health.start`, in ms. */
+const DEFAULT_START = 30_000;
+
 function toHealth(service: ServiceInFile): Health {
-  const { live, timeout, headers, tcp, command, port, ...health } = service.health;
+  const { start = DEFAULT_START, live, timeout, headers, tcp, command, port, ...health } = service.health;
   const portName = Object.entries(namedPortsOf(service)).find(([, named]) => named.port === port)?.[0];
   // Another port is taken to speak HTTP/1.1, whatever the main one speaks.
   const lacksHttp = (service.protocol ?? 'http') !== 'http' && portName === undefined;
   const connect = tcp === true || lacksHttp ? ({ kind: 'tcp' } as const) : undefined;
   const check = command === undefined ? connect : ({ kind: 'command', command } as const);
-  return { ...health, ...defined({ live, timeout, headers, check, portName }) };
+  return { ...health, start, ...defined({ live, timeout, headers, check, portName }) };
 }
 
 function toStateful({ key, affinity, ...others }: NonNullable<ServiceInFile['stateful']>): Stateful {

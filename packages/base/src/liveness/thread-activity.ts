@@ -32,8 +32,17 @@ export function threadsOf(pid: number): ThreadActivity[] {
 
 /** Returns the threads of a process and of its children, such as HAProxy's master and its workers. */
 export function threadsWithChildren(pid: number): ThreadActivity[] {
-  const children = read(`/proc/${pid}/task/${pid}/children`).split(' ').filter(Boolean).map(Number);
-  return [pid, ...children].flatMap(threadsOf);
+  return [pid, ...childrenOf(pid)].flatMap(threadsOf);
+}
+
+/** Returns the threads of a process and of all its descendants. @param except descendants to leave out, with theirs */
+export function threadsOfTree(pid: number, except: ReadonlySet<number> = new Set()): ThreadActivity[] {
+  const children = childrenOf(pid).filter((child) => !except.has(child));
+  return [...threadsOf(pid), ...children.flatMap((child) => threadsOfTree(child, except))];
+}
+
+export function childrenOf(pid: number): number[] {
+  return read(`/proc/${pid}/task/${pid}/children`).split(' ').filter(Boolean).map(Number);
 }
 
 function read(file: string): string {

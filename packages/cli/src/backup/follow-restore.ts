@@ -24,5 +24,5 @@ export async function followRestore(
     return rest;
   };
   const rollout: Rollout = { name: '', generation: 0, pace: client.pace, status };
-  return followRollout(rollout, { ...options, wait: true, timeout: '1h' }, context);
+  return followRollout(rollout, { ...options, wait: true }, context);
 }

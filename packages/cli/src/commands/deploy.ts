@@ -74,7 +74,7 @@ export function addDeploy(add: AddCommand): void {
 function following(command: Command): Command {
   return onCluster(command)
     .option('--recreate', RECREATE)
-    .option('--timeout <time>', 'how long to follow the rollout', '1h')
+    .option('--timeout <time>', 'how long to follow the rollout (default: while it makes progress)')
     .option('--no-wait', NO_WAIT);
 }
 

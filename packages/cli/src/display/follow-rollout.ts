@@ -1,8 +1,10 @@
 /** Follows the rollout of an App until it is ready or has clearly failed. */
 import { EXIT_FAILED } from '@holdfast/base';
+import { patientLimit } from '@holdfast/base/liveness';
+import { duration } from '@holdfast/base/text';
 import { describeProblems, targetFlags } from '@holdfast/client';
 import { isDecided } from '../operations/readiness.ts';
-import type { AppStatus } from '@holdfast/engine/status';
+import { sightingOf, type AppStatus } from '@holdfast/engine/status';
 import type { Rollout } from '@holdfast/kubernetes/deploy';
 import { settleBackup } from '../backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
@@ -18,12 +20,20 @@ import { followFirstStart } from './follow-first-start.ts';
 export interface FollowOptions extends CommonOptions {
   /** False returns as soon as the change has been submitted. */
   readonly wait: boolean;
-  /** How long to follow the rollout, such as `1h`. */
-  readonly timeout: string;
+  /** How long to follow the rollout, such as `1h`. Without it, the rollout is followed while it makes progress. */
+  readonly timeout?: string;
 }
 
 /** After this many ms without a response from the controller, the user is pointed to `doctor`. */
 const PATIENCE = 10_000;
+
+/** A rollout may be without progress for this many ms, or longer if its spec allows that. No kernel can be asked about a pod. */
+const LONGEST_STALL = 3_600_000;
+
+/** Returns `--timeout` in ms. @throws UserError */
+export function timeoutOf({ timeout }: FollowOptions): number | undefined {
+  return timeout === undefined ? undefined : durationOf('--timeout', timeout);
+}
 
 /** @returns 0 when the rollout is complete, 1 when it fails, times out or is interrupted */
 export async function followRollout(
@@ -32,7 +42,8 @@ export async function followRollout(
   context: CommandContext,
 ): Promise<number> {
   const { name, generation, pace } = rollout;
-  const timeout = durationOf('--timeout', options.timeout);
+  const timeout = timeoutOf(options);
+  const longestStall = Math.max(LONGEST_STALL, rollout.longest ?? 0);
   if (!options.wait) {
     if (options.json === true) printJson(context, { name, generation });
     return 0;
@@ -42,22 +53,30 @@ export async function followRollout(
   const reminder = setTimeout(() => {
     progress.note(`no controller has picked it up yet; see: holdfast doctor${targetFlags(options)}`);
   }, PATIENCE);
+  let latest: AppStatus | undefined;
   const poll = async (): Promise<AppStatus | undefined> => {
     const status = await rollout.status();
     if (status !== undefined) clearTimeout(reminder);
+    latest = status;
     return status;
   };
   const target = targetOf(options, context);
   try {
     const status = await followFirstStart(
-      (until) => {
-        const quit = AbortSignal.any([AbortSignal.timeout(timeout), context.interrupted]);
-        return followRelease(poll, { progress, until, quit, pace, target }, rollout.release);
+      async (until) => {
+        using stalled = patientLimit(longestStall, () => sightingOf(latest));
+        const limit = timeout === undefined ? stalled.signal : AbortSignal.timeout(timeout);
+        const quit = AbortSignal.any([limit, context.interrupted]);
+        return await followRelease(poll, { progress, until, quit, pace, target }, rollout.release);
       },
       target,
       context,
     );
-    const code = report(status && (await settleBackup(status, options, context)), options, context);
+    const late =
+      timeout === undefined
+        ? `No progress for ${duration(longestStall)}`
+        : `Not ready after ${options.timeout}`;
+    const code = report(status && (await settleBackup(status, options, context)), late, options, context);
     if (code !== 0 && status !== undefined)
       for (const text of (await rollout.healthOutput?.(status)) ?? []) print(context, text, 'stderr');
     const own = {
@@ -70,14 +89,25 @@ export async function followRollout(
   }
 }
 
-function report(status: AppStatus | undefined, options: FollowOptions, context: CommandContext): number {
+/** @param late says why the command has stopped following a rollout that is not decided */
+function report(
+  status: AppStatus | undefined,
+  late: string,
+  options: FollowOptions,
+  context: CommandContext,
+): number {
   if (options.json === true && status !== undefined) printJson(context, status);
   if (status?.state === 'ready') {
     if (options.json !== true) print(context, `\n${painter(context.stdout)('bold', status.url ?? 'ready')}`);
     printBackupWarnings(status, options, context);
     return 0;
   }
-  return reportUnfinished('rollout', failure(status, options), options, context);
+  return reportUnfinished(
+    'rollout',
+    failure(status, `${late}; the rollout continues.`, options),
+    options,
+    context,
+  );
 }
 
 /** Ctrl-C only ends the waiting. The outcome is then unknown, which a pipeline must not take for success. */
@@ -93,8 +123,7 @@ export function reportUnfinished(
   return EXIT_FAILED;
 }
 
-function failure(status: AppStatus | undefined, options: FollowOptions): string {
-  const late = `Not ready after ${options.timeout}; the rollout continues.`;
+function failure(status: AppStatus | undefined, late: string, options: FollowOptions): string {
   if (status === undefined) return late;
   const problems = describeProblems(status, options);
   return isDecided(status) ? problems : `${late}\n${problems}`;

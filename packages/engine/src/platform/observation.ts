@@ -37,6 +37,8 @@ export interface InstanceObservation {
   /** When it entered the state. */
   readonly since: number;
   readonly startedAt: number;
+  /** The ms of its start that do not count against `health.start`, because it has waited for a CPU or a disk. */
+  readonly heldUp?: number;
   readonly host: string;
   readonly port: number;
   readonly pid?: number;

@@ -27,6 +27,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'stateful.table',
     'stateful.warmup',
     'stateful.nodeTimeout',
+    'hasStartLimit',
   ],
   machine: [
     'name',
@@ -49,6 +50,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'stateful.warmup',
     'stateful.nodeTimeout',
     'health',
+    'hasStartLimit',
     'resources',
     'stop',
   ],

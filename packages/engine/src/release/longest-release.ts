@@ -1,20 +1,22 @@
 /** How long a release may take while every instance stays within the limits of the file. Pure. */
-import { hasOwnVolumes, type App, type Service } from '@holdfast/spec';
+import { hasOwnVolumes, migratedDatabases, type App, type Service } from '@holdfast/spec';
 import { ALL_USERS } from '../scaling/canary/canary.ts';
 import { stepLength } from '../scaling/canary/verdict.ts';
 
 /** A release replaces a quarter of the instances at a time. Rounding, and one instance that starts first, add waves. */
 const MOST_WAVES = 8;
 
-/** In ms. It leaves out what the file sets no limit for: migrations, images, nodes, and a canary that waits for a person. */
-export function longestRelease({ services }: Pick<App, 'services'>): number {
+/** In ms. It leaves out what the file sets no limit for: SQL migrations, images, nodes, and a canary that waits for a person. */
+export function longestRelease(app: Pick<App, 'name' | 'services' | 'database' | 'migrations'>): number {
+  const { services } = app;
+  const commands = migratedDatabases(app).reduce((sum, { migrations }) => sum + (migrations.timeout ?? 0), 0);
   const times = new Map<string, number>();
   const timeOf = (service: Service): number =>
     times.getOrInsertComputed(service.name, () => {
       const awaited = services.filter(({ name }) => service.dependsOn?.includes(name) === true);
       return Math.max(0, ...awaited.map(timeOf)) + ownTime(service);
     });
-  return Math.max(0, ...services.map(timeOf));
+  return commands + Math.max(0, ...services.map(timeOf));
 }
 
 function ownTime(service: Service): number {

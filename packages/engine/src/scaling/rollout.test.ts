@@ -335,3 +335,10 @@ test('one instance of a service that changes its schema starts first, and is tri
   assert.deepEqual(started([instance(2, 'dead')]), [2]);
   assert.deepEqual(started([instance(1, 'ready')], { count: 3 }), [2, 3]);
 });
+
+test('the time in which the machine has held an instance up does not count against its start', () => {
+  const starting = (heldUp: number): string[] =>
+    steps([instance(1, 'starting', { startedAt: NOW - 100_000, heldUp })], { count: 1 });
+  assert.deepEqual(starting(71_000), []);
+  assert.deepEqual(starting(69_000), ['stop login-1']);
+});

@@ -16,6 +16,8 @@ export interface RolloutInstance {
   readonly state: 'starting' | 'ready' | 'unready' | 'leaving' | 'stopping' | 'dead';
   readonly since: number;
   readonly startedAt: number;
+  /** The ms that do not count against `startWithin`. */
+  readonly heldUp?: number;
   readonly leaveBy?: number;
   readonly failures: number;
   readonly hung: boolean;
@@ -159,7 +161,7 @@ function shutdowns({ desired, instances, traffic, now }: RolloutState): Instance
           ? stop(`drain time is over, ${traffic(id).users} users left`, false)
           : [];
       case 'starting':
-        return now - instance.startedAt > desired.startWithin
+        return now - instance.startedAt - (instance.heldUp ?? 0) > desired.startWithin
           ? stop(`not ready within ${desired.startWithin / 1000} s`, true)
           : [];
       case 'ready':

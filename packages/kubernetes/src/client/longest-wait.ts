@@ -1,5 +1,7 @@
+import { orUndefined, UserError } from '@holdfast/base';
 import { longestRelease } from '@holdfast/engine/status';
 import type { App } from '@holdfast/spec';
+import { appFromData } from '@holdfast/spec/parse';
 
 /** For what the file sets no limit: the database, migrations, routers, and waiting for nodes and images. */
 const MARGIN_SECONDS = 900;
@@ -7,8 +9,14 @@ const MARGIN_SECONDS = 900;
 const HELM_MARGIN_SECONDS = 60;
 
 /** Returns how long an App may take to become ready, in seconds of whole minutes. A release that fails ends much earlier. Pure. */
-export function longestWait(app: Pick<App, 'services'>): number {
+export function longestWait(app: App): number {
   return MARGIN_SECONDS + 60 * Math.ceil(longestRelease(app) / 60_000);
+}
+
+/** Like `longestWait`, for an App's spec. The controller reports an invalid one, which takes no time. */
+export function longestWaitOfSpec(spec: unknown): number {
+  const app = orUndefined(() => appFromData(spec), UserError);
+  return app === undefined ? MARGIN_SECONDS : longestWait(app);
 }
 
 /** Returns Helm's `--timeout` for a chart that waits this many seconds. */

@@ -5,6 +5,7 @@ import { ClusterControl } from './app-control.ts';
 import { releaseOf, statusOfApp } from './app-status.ts';
 import type { ClusterApp } from './connection.ts';
 import { readHealthOutput } from './health-output.ts';
+import { longestWaitOfSpec } from './longest-wait.ts';
 
 export interface Rollout {
   readonly name: string;
@@ -13,6 +14,8 @@ export interface Rollout {
   readonly release?: string;
   /** The report of the release before this one. */
   readonly earlierReport?: ReleaseReport | undefined;
+  /** How long the App's spec allows the rollout to take, in ms. */
+  readonly longest?: number;
   /** The polling interval for `status`, in ms. */
   readonly pace: number;
   /** Returns undefined until the controller has observed this generation, or another release has replaced it. */
@@ -31,6 +34,7 @@ export function rolloutOf(app: ClusterApp, object: AppObject): Rollout {
     earlierReport: statusOfApp(object).lastRelease,
     name: app.ref.name,
     generation,
+    longest: 1_000 * longestWaitOfSpec(object.spec),
     pace: control.pace,
     healthOutput: (status) => readHealthOutput(app, status),
     async status() {

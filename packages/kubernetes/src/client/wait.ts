@@ -1,15 +1,14 @@
 /** Waits for an App to become ready. It needs permission to get that one App, and nothing else. */
-import { OperationError, orUndefined, pollUntil, UserError } from '@holdfast/base';
+import { OperationError, pollUntil } from '@holdfast/base';
 import { onPlatform, type Target } from '@holdfast/client';
 import { awaitsInitialData } from '@holdfast/client/database';
 import { isForbidden, KubeUnreachable, RESOURCE_TYPES, type KubeClient } from '@holdfast/kube';
-import { appFromData } from '@holdfast/spec/parse';
 import type { AppObject } from '../platform/observe/kinds.ts';
 import { readinessOf, type Readiness } from '../platform/observe/readiness.ts';
 import { requireAppType, type AppRef } from './app-access.ts';
 import { connectCluster, connectFromPod, findClusterApp } from './connection.ts';
 import { statusOfApp } from './app-status.ts';
-import { helmTimeout, longestWait } from './longest-wait.ts';
+import { helmTimeout, longestWaitOfSpec } from './longest-wait.ts';
 import { unadoptedRelease } from '../platform/state/helm-release.ts';
 
 /** The polling interval, in ms. */
@@ -44,11 +43,6 @@ async function readiness(
     if (mayPass) return { state: 'waiting', message: error.message };
     throw error;
   }
-}
-
-/** The controller reports an invalid spec, which takes no time. */
-function secondsFor(spec: unknown): number {
-  return longestWait(orUndefined(() => appFromData(spec), UserError) ?? { services: [] });
 }
 
 export interface WaitRequest {
@@ -93,7 +87,7 @@ export async function waitForApp(
     if (state === 'stalled') throw new OperationError(message);
     if (state === 'ready' || (lacksData && untilInitialData)) return { lacksData };
     if (hasOwnLimit && limit === undefined && spec !== undefined) {
-      const seconds = secondsFor(spec);
+      const seconds = longestWaitOfSpec(spec);
       onChange(
         `${name} may take up to ${seconds / 60} minutes. To wait that long, Helm needs --timeout ${helmTimeout(seconds)}`,
       );

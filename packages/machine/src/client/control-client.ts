@@ -2,6 +2,7 @@
 import { json } from 'node:stream/consumers';
 import { errorCode, OperationError, UserError } from '@holdfast/base';
 import { client, only, OtherRelease, overHttp, type Transport } from '@holdfast/base/calls';
+import { patientLimit, type Sighting } from '@holdfast/base/liveness';
 import { sendRequest } from '@holdfast/base/network';
 import type { Build } from '@holdfast/base/processes';
 import type { AppStatus, MachineControl } from '@holdfast/engine/status';
@@ -56,14 +57,24 @@ const CHANGES = [
   'end',
 ] as const;
 
-/** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
-export function controlClient(path: string): MachineControl {
+type Look = () => Sighting | Promise<Sighting>;
+
+/**
+ * Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError.
+ * @param look asks the kernel about the controller. With it, a timeout leaves out the time in which the machine holds that up.
+ */
+export function controlClient(path: string, look?: Look): MachineControl {
   return {
     pace: PACE,
     status: async (detail) =>
-      (await read<AppStatus | null>(path, detail === 'full' ? '/status?full' : '/status')) ?? undefined,
-    ...only(client<MachineControl>(transport(path, QUESTION_TIMEOUT)), READS),
-    ...only(client<MachineControl>(transport(path, CHANGE_TIMEOUT)), CHANGES),
+      (await read<AppStatus | null>(
+        path,
+        detail === 'full' ? '/status?full' : '/status',
+        QUESTION_TIMEOUT,
+        look,
+      )) ?? undefined,
+    ...only(client<MachineControl>(transport(path, QUESTION_TIMEOUT, look)), READS),
+    ...only(client<MachineControl>(transport(path, CHANGE_TIMEOUT, look)), CHANGES),
   };
 }
 
@@ -84,15 +95,29 @@ export async function probeController(socketPath: string, signal: AbortSignal): 
 }
 
 /** Every release responds with these types, or with fewer of their optional fields. */
-async function read<Value>(socketPath: string, path: string, timeout = QUESTION_TIMEOUT): Promise<Value> {
-  const get = transport(socketPath, timeout, { method: 'GET', path });
+async function read<Value>(
+  socketPath: string,
+  path: string,
+  timeout = QUESTION_TIMEOUT,
+  look?: Look,
+): Promise<Value> {
+  const get = transport(socketPath, timeout, look, { method: 'GET', path });
   return (await json(get('', new AbortController().signal))) as Value;
 }
 
-function transport(socketPath: string, timeout: number, request = {}): Transport {
+function transport(socketPath: string, timeout: number, look: Look | undefined, request = {}): Transport {
   const timeoutMessage = `${NO_RESPONSE} within ${timeout / 1000} s`;
   // Connections are not reused, because the controller may close an idle one or be replaced between requests.
-  return overHttp({ socketPath, timeout, timeoutMessage, agent: false, explain: describe, ...request });
+  const options = { socketPath, agent: false, explain: describe, ...request };
+  if (look === undefined) return overHttp({ ...options, timeout, timeoutMessage });
+  return async function* (body, signal) {
+    using limit = patientLimit(timeout, look);
+    try {
+      yield* overHttp(options)(body, AbortSignal.any([signal, limit.signal]));
+    } catch (error) {
+      throw limit.signal.aborted ? describe(new Error(timeoutMessage)) : error;
+    }
+  };
 }
 
 function describe(error: Error): Error {

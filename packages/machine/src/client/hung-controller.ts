@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { OperationError, pollUntil } from '@holdfast/base';
 import { lockFile } from '@holdfast/base/files';
-import { examine, silenceText, threadsOf } from '@holdfast/base/liveness';
+import { examine, processLimit, silenceText, threadsOf } from '@holdfast/base/liveness';
 import { isAlive } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import { PROCESSES } from '@holdfast/engine/status';
@@ -89,11 +89,11 @@ function titleOf({ pid }: StartedProcess): string {
 
 async function startSuccessor(setup: LocalSetup, interrupted: AbortSignal): Promise<void> {
   const started = await startController(setup);
-  const control = controlClient(controlSocket(setup.state));
+  const control = controlClient(controlSocket(setup.state), () => ({ threads: threadsOf(started.pid ?? 0) }));
+  using limit = processLimit(START_TIMEOUT, () => started.pid);
   await pollUntil(() => control.status().catch(unlessGone), {
     interval: POLL,
-    timeout: START_TIMEOUT,
-    signal: AbortSignal.any([started.gone, interrupted]),
+    signal: AbortSignal.any([started.gone, interrupted, limit.signal]),
   });
   if (started.gone.aborted && !started.wasTaken()) throw await started.why();
 }

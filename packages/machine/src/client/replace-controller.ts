@@ -5,6 +5,7 @@
  */
 import { OperationError, pollUntil, sleep, UserError } from '@holdfast/base';
 import { lockFile } from '@holdfast/base/files';
+import { processLimit } from '@holdfast/base/liveness';
 import { isAlive, type ProcessIdentity } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import type { ControllerMismatch } from '../platform/controller-mismatch.ts';
@@ -19,6 +20,7 @@ import { controlClient, unlessGone } from './control-client.ts';
 import type { LocalVersion } from './local-setup.ts';
 import { runningMismatch } from './running-version.ts';
 import { shellValues } from './shell-values.ts';
+import { controllerPid } from './start-threads.ts';
 
 /** How long the new controller may take to report a status, and how often to ask, in ms. */
 const TIMEOUT = 60_000;
@@ -167,7 +169,9 @@ async function untilUnitRestarted(
   const attempt = async (): Promise<unknown> => !isAlive(old) && client.status().catch(unlessGone);
   const remedy =
     'If Node or Holdfast has moved, run holdfast install-service, reload systemd, and run holdfast up again.';
-  if ((await pollUntil(attempt, { interval: SUCCESSOR_POLL, timeout: TIMEOUT, signal })) === undefined)
+  using limit = processLimit(TIMEOUT, controllerPid(state));
+  const polling = { interval: SUCCESSOR_POLL, signal: AbortSignal.any([signal, limit.signal]) };
+  if ((await pollUntil(attempt, polling)) === undefined)
     throw new OperationError(
       `the services keep running, but systemd has not started a new controller; see: journalctl -u ${unit}. ${remedy}`,
     );

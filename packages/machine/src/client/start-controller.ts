@@ -14,6 +14,7 @@ export function controllerArguments(file: string): string[] {
 }
 
 export interface StartedController {
+  readonly pid: number | undefined;
   /** Aborted when the process has exited. */
   readonly gone: AbortSignal;
   /** Whether another process holds the lock. Ask only once a controller has responded. */
@@ -58,5 +59,5 @@ export async function startController(setup: LocalSetup): Promise<StartedControl
     isAlone ||= (orUndefined(() => holderOf(setup.state.lock))?.pid ?? child.pid) === child.pid;
     return !isAlone;
   };
-  return { gone: gone.signal, hasRival, wasTaken: () => child.exitCode === EXIT_TAKEN, why };
+  return { pid: child.pid, gone: gone.signal, hasRival, wasTaken: () => child.exitCode === EXIT_TAKEN, why };
 }

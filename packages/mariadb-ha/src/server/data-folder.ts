@@ -10,6 +10,7 @@ import { mkdir, mkdtemp, readdir, realpath, rename, rm, writeFile } from 'node:f
 import { basename, dirname, join } from 'node:path';
 import { errorCode, OperationError } from '@holdfast/base';
 import { syncFolder, syncTree } from '@holdfast/base/files';
+import { processLimit } from '@holdfast/base/liveness';
 import { requireProgram } from '@holdfast/base/processes';
 import { installedZones, timeZoneTables } from '@holdfast/mariadb/installation';
 
@@ -83,13 +84,14 @@ async function install(
   args: readonly string[],
   { signal, searchPath, temporary }: DataFolderOptions & { readonly temporary: string },
 ): Promise<void> {
-  const ended = AbortSignal.any([signal, AbortSignal.timeout(installTimeoutMs)]);
   // The script gets its own process group, so that the server that it starts can be killed with it.
   const child = spawn(installer, args, {
     detached: true,
     env: { PATH: searchPath, TMPDIR: temporary },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
+  using stuck = processLimit(installTimeoutMs, () => child.pid);
+  const ended = AbortSignal.any([signal, stuck.signal]);
   let output = '';
   const keep = (chunk: Buffer): void => {
     output = (output + chunk.toString()).slice(-keptOutput);
@@ -102,7 +104,7 @@ async function install(
   ended.addEventListener('abort', kill, { once: true });
   try {
     const [code] = (await once(child, 'close')) as [number | null];
-    signal.throwIfAborted();
+    ended.throwIfAborted();
     if (code !== 0) throw new Error(output.trim() || `it exited with ${code ?? 'a signal'}`);
   } catch (error) {
     signal.throwIfAborted();

@@ -3,6 +3,7 @@
  * runs it when it reads the file, and a cluster in a Job with the desired image.
  */
 import { tmpdir } from 'node:os';
+import { childrenLimit } from '@holdfast/base/liveness';
 import { requireProgram } from '@holdfast/base/processes';
 import {
   compareSeries,
@@ -39,5 +40,6 @@ export async function preflight(
     checkSeries(`the data of ${id}`, used, version, upgradeTo);
   if (Object.values(versions).some((used) => compareSeries(used, version) < 0))
     await requireUpgradeTool(version, searchPath);
-  await checkSettings(check, { searchPath, scratch: tmpdir() }, AbortSignal.timeout(TIMEOUT_MS));
+  using limit = childrenLimit(TIMEOUT_MS);
+  await checkSettings(check, { searchPath, scratch: tmpdir() }, limit.signal);
 }

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { OperationError } from '@holdfast/base';
+import { killWhenStuck } from '@holdfast/base/liveness';
 
 /** The version of a server, such as `10.11.19`. */
 export type ServerVersion = string;
@@ -37,10 +38,10 @@ export function seriesOf(version: ServerVersion): string {
  * @param searchPath where to find a program that is not given by its path
  */
 export async function programVersion(program: string, searchPath?: string): Promise<ServerVersion> {
-  const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], {
-    timeout: versionTimeoutMs,
-    ...(searchPath === undefined ? {} : { env: { PATH: searchPath } }),
-  }).catch((error: Error & { stdout?: string }) => {
+  const options = searchPath === undefined ? {} : { env: { PATH: searchPath } };
+  const running = promisify(execFile)(program, ['--no-defaults', '--version'], options);
+  killWhenStuck(running.child, versionTimeoutMs);
+  const { stdout } = await running.catch((error: Error & { stdout?: string }) => {
     // mariadb-upgrade exits with 1 after it has printed its version.
     if (error.stdout === undefined || error.stdout === '') throw error;
     return { stdout: error.stdout };

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { errorCode, OperationError, UserError } from '@holdfast/base';
+import { killWhenStuck } from '@holdfast/base/liveness';
 import { LOCAL_PEER } from './config/haproxy-config.ts';
 
 /** A check only parses the file and its maps, which takes a fraction of a second. */
@@ -21,14 +22,14 @@ export async function checkConfig(
 ): Promise<void> {
   const options = {
     cwd: dirname(file),
-    timeout: CHECK_TIMEOUT_MS,
     killSignal: 'SIGKILL',
     ...(signal === undefined ? {} : { signal }),
   } as const;
   const { error, output } = await new Promise<{ error: Error | null; output: string }>((resolve) => {
-    execFile(binary, ['-c', '-f', file, '-L', self], options, (error, _stdout, stderr) =>
+    const child = execFile(binary, ['-c', '-f', file, '-L', self], options, (error, _stdout, stderr) =>
       resolve({ error, output: stderr }),
     );
+    killWhenStuck(child, CHECK_TIMEOUT_MS);
   });
   if (error === null) return;
   signal?.throwIfAborted();

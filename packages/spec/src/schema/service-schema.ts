@@ -76,7 +76,11 @@ const health = group('ready, live, port, tcp, command, start, timeout, headers',
     ),
   tcp: trueOrFalse.optional().describe('Whether an instance is ready once its port accepts connections.'),
   command: shellCommand.optional().describe('A command that exits with 0 while the instance is ready.'),
-  start: duration('1s', '1h', '30s').describe('How long an instance may take to become ready.'),
+  start: durationWithin('1s', '1h', '30s')
+    .optional()
+    .describe(
+      'How long an instance may take to become ready, by default 30s, or longer on an overloaded machine.',
+    ),
   timeout: durationWithin('1s', '1m', '5s')
     .optional()
     .describe('The timeout of one probe, by default 2s, or 5s on Kubernetes after startup.'),

@@ -138,7 +138,7 @@ function ofNode(name: string): Symptom[] {
 
 const EFFECTS = {
   database: 'The database is down, so requests that need it fail.',
-  router: 'The router is down, so no request is served.',
+  router: 'No router is ready, so no request is served.',
   ledger: 'The ledger is down, so requests that need it wait or fail.',
 } as const;
 

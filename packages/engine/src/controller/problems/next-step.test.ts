@@ -76,3 +76,14 @@ test('writes that wait for hung replicas are an outage, although the primary is 
     ['Act database status', '- database status', '- database status'],
   );
 });
+
+test('a router that may never have run is not said to be down or to start again', () => {
+  const words = (router: AppStatus['router']): string => {
+    const [first] = problemsOf({ ...HEALTHY, router });
+    return `${first?.effect} ${first?.advice}`;
+  };
+  const first = 'No router is ready, so no request is served. Wait: Holdfast is starting it.';
+  assert.equal(words({ state: 'absent' }), first);
+  assert.equal(words({ state: 'starting', problem: 'HAProxy does not listen' }), first);
+  assert.match(words({ state: 'absent', problem: 'killed by SIGKILL' }), /starts it again/);
+});

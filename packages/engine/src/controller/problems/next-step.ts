@@ -37,8 +37,7 @@ const KEEPS_FAILING = 'Act: waiting is unlikely to fix this.';
 
 function adviceOf({ kind, part, scope }: Symptom, status: Status): string | undefined {
   if (kind === 'database-down') return adviceOfDatabase(status.database);
-  if (part === 'router' || part === 'ledger')
-    return isFailedState(status[part]?.state) ? KEEPS_FAILING : 'Wait: Holdfast starts it again.';
+  if (part === 'router' || part === 'ledger') return adviceOfProcess(status[part]);
   const instances = status.services.find(({ name }) => name === scope)?.instances;
   if (instances === undefined) return undefined;
   const starting = instances.find(({ state, failed }) => !failed && ['starting', 'dead'].includes(state));
@@ -50,6 +49,13 @@ function adviceOf({ kind, part, scope }: Symptom, status: Status): string | unde
   return instances.some(({ failed }) => failed)
     ? 'Act: its instances keep failing. Fix the cause, and release again.'
     : 'Act: its instances run, but fail their health check.';
+}
+
+/** Without a problem, it may never have run. */
+function adviceOfProcess(component: Status['ledger']): string {
+  if (isFailedState(component?.state)) return KEEPS_FAILING;
+  const hasExited = component?.problem !== undefined && component.state !== 'starting';
+  return hasExited ? 'Wait: Holdfast starts it again.' : 'Wait: Holdfast is starting it.';
 }
 
 function adviceOfDatabase({ topology, state, problem = '', members = [] }: Status['database']): string {

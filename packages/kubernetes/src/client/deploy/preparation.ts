@@ -296,7 +296,7 @@ function controllerStep(
   const run = (): Promise<unknown> =>
     release === undefined
       ? installController(client, { ...ready(), architecture }, target)
-      : helmUpgrade(release, ready().images, target);
+      : helmUpgrade(client, release, ready().images, target);
   return { description, run };
 }
 

@@ -17,6 +17,7 @@ import { scopeOf, type StateFolder } from '../state/state-folder.ts';
 import { instanceSetting, type ActiveService } from './instance-setting.ts';
 import type { ProcessSetting } from './probe.ts';
 import { createVolumes } from './service-inputs.ts';
+import { SlowStarts } from './slow-starts.ts';
 import { whyNotReady } from './why-not-ready.ts';
 import { CLEAN_EXIT, NO_PORT, WORKER_STARTED_AFTER } from './worker-exit.ts';
 
@@ -51,6 +52,7 @@ export class MachineInstances {
   readonly #place: InstancePlace;
   readonly #onChange: () => void;
   readonly #watches = new Map<string, { mark: string; watch: HealthWatch | WorkerWatch }>();
+  readonly #slowStarts = new SlowStarts();
 
   #services: ReadonlyMap<string, ActiveService> = new Map();
 
@@ -69,7 +71,13 @@ export class MachineInstances {
     for (const record of records)
       for (const port of portsIn(record))
         if (port !== NO_PORT) void reservePort(port, this.#portOwner(record.id));
-    return records.map((record) => observeInstance(record, this.#health(record)));
+    const heldUp = this.#slowStarts.observe(
+      records.filter(({ service = '' }) => this.#services.get(service)?.service.hasStartLimit !== true),
+    );
+    return records.map((record) => ({
+      ...observeInstance(record, this.#health(record)),
+      ...defined({ heldUp: heldUp.get(record.mark) }),
+    }));
   }
 
   async start(active: ActiveService, ordinal: number): Promise<void> {

@@ -2,12 +2,17 @@
 import { join } from 'node:path';
 import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
+import type { KubeClient } from '@holdfast/kube';
 import { withExplicitContext } from '../../connection.ts';
 import { runTool } from '../images/run-tool.ts';
+import { controllerLimit, noProgress } from './controller-limit.ts';
 import { changedValues, type HelmRelease } from './helm-release.ts';
 
 /** Keeps the user's values, and takes the defaults from the new chart. Helm has it since 3.14. */
 const KEEP_VALUES = '--reset-then-reuse-values';
+
+/** Helm's own limit would end a slow upgrade after five minutes. It is stopped instead when the pods make no progress. */
+const NO_TIMEOUT = '--timeout=24h';
 
 export function hasHelm(target: Target): Promise<boolean> {
   return runTool(['helm', 'upgrade', KEEP_VALUES, '--help'], { ...target, notify: () => undefined }).then(
@@ -18,6 +23,7 @@ export function hasHelm(target: Target): Promise<boolean> {
 
 /** A failed upgrade is not rolled back, because that would downgrade the CRD and a controller that may have run. */
 export async function helmUpgrade(
+  client: KubeClient,
   release: HelmRelease,
   images: ReadonlyMap<string, string>,
   target: Target,
@@ -27,6 +33,7 @@ export async function helmUpgrade(
   const env = Object.fromEntries(
     Object.entries(target.env).filter(([name]) => !/^HELM_(KUBE|DRIVER)/.test(name)),
   );
+  using limit = controllerLimit(client, release.namespace);
   await runTool(
     [
       'helm',
@@ -38,7 +45,11 @@ export async function helmUpgrade(
       KEEP_VALUES,
       ...changedValues(release, images).map((value) => `--set-string=${value}`),
       '--wait',
+      NO_TIMEOUT,
     ],
-    { ...target, env },
-  );
+    { ...target, env, interrupted: AbortSignal.any([target.interrupted, limit.signal]) },
+  ).catch((error: unknown) => {
+    if (!limit.signal.aborted) throw error;
+    throw noProgress(release.namespace);
+  });
 }

@@ -21,10 +21,10 @@ import {
   type InstalledController,
   type Offer,
 } from './controller-plan.ts';
+import { controllerLimit, noProgress } from './controller-limit.ts';
 import { latestRelease } from './helm-release.ts';
 import { hasHelm } from './helm-upgrade.ts';
 
-const READY_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
 
 /**
@@ -115,13 +115,10 @@ export async function installController(
     }
     return false;
   };
-  if (
-    await pollUntil(isReady, { interval: POLL_INTERVAL_MS, timeout: READY_TIMEOUT_MS, signal: interrupted })
-  )
-    return;
-  throw new OperationError(
-    `the controller is not ready; see: kubectl describe pods --namespace ${CONTROLLER.namespace}`,
-  );
+  using limit = controllerLimit(client, CONTROLLER.namespace);
+  const signal = AbortSignal.any([interrupted, limit.signal]);
+  if (await pollUntil(isReady, { interval: POLL_INTERVAL_MS, signal })) return;
+  throw interrupted.aborted ? new OperationError('interrupted') : noProgress(CONTROLLER.namespace);
 }
 
 /** The field manager is Helm's, so that Helm 4 meets no conflicts when it adopts the objects with other values. */

@@ -4,6 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { UserError, type Environment } from '@holdfast/base';
+import { childrenLimit } from '@holdfast/base/liveness';
 import type { BuildInput } from './build-context.ts';
 import { runTool, type ToolContext } from './run-tool.ts';
 
@@ -21,9 +22,10 @@ export async function findBuilder({ env, interrupted }: ToolContext): Promise<Bu
   const candidates = BUILDERS.filter((name) => chosen === undefined || name === chosen);
   if (candidates.length === 0)
     throw new UserError(`HOLDFAST_BUILDER is docker, podman or buildah, not "${chosen}"`);
-  const works = (...command: string[]): Promise<boolean> => {
-    const limit = AbortSignal.any([interrupted, AbortSignal.timeout(PROBE_TIMEOUT_MS)]);
-    return runTool(command, { env, interrupted: limit, notify: () => undefined }).then(
+  const works = async (...command: string[]): Promise<boolean> => {
+    using stuck = childrenLimit(PROBE_TIMEOUT_MS);
+    const limit = AbortSignal.any([interrupted, stuck.signal]);
+    return await runTool(command, { env, interrupted: limit, notify: () => undefined }).then(
       () => true,
       () => false,
     );
