@@ -5,7 +5,8 @@ import { ROOT } from './packages.ts';
 import { environment, installPackages, installPrograms } from './set-up.ts';
 
 installPackages();
-installPrograms(false);
+// On another system, `up` says that it needs Linux.
+if (process.platform === 'linux') installPrograms(false);
 const args = [
   join(ROOT, 'bin', 'holdfast.js'),
   'up',

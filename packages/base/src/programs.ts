@@ -55,7 +55,13 @@ export function requireProgram(
 ): string {
   const found = findProgram(name, searchPath, systemFolders);
   if (found !== undefined) return found;
-  throw new UserError(`${name} is not installed. Install it: apt-get install ${PACKAGES[name]}`);
+  throw new UserError(`${name} is not installed. Install it: ${installCommand(name)}`);
+}
+
+/** Homebrew has all of MariaDB's programs in one formula. */
+function installCommand(name: Program): string {
+  if (process.platform !== 'darwin') return `apt-get install ${PACKAGES[name]}`;
+  return `brew install ${name.startsWith('mariadb') ? 'mariadb' : name}`;
 }
 
 function isExecutable(path: string): boolean {

@@ -15,6 +15,9 @@ import { print, printJson } from './display/output.ts';
 
 type Translation = NonNullable<ProposedFile['compose']>;
 
+/** On any other system, the next step is a cluster. */
+const RUNS_APPLICATIONS = process.platform === 'linux';
+
 export interface InitOptions extends CommonOptions {
   readonly compose?: boolean;
   readonly offline?: boolean;
@@ -35,7 +38,10 @@ export async function init(
   const application = parseApp(text, APP_FILE_NAME);
   const ignores = await completeIgnoreFiles(folder, application);
   if (project === undefined) {
-    const written = `${path} written. Read it through, then start it on this machine: holdfast up`;
+    const next = RUNS_APPLICATIONS
+      ? 'start it on this machine: holdfast up'
+      : 'deploy it to your current cluster: holdfast deploy --create-namespace --context .';
+    const written = `${path} written. Read it through, then ${next}`;
     if (json === true)
       printJson(context, {
         written: path,
@@ -102,7 +108,7 @@ async function writeNew(path: string, text: string): Promise<void> {
 
 /** A machine runs no images, so it is the target only if every service has `run`. */
 function nextCommands(app: App, { secrets }: Translation, folder: string | undefined): string[] {
-  const needsCluster = app.services.some(({ run, command }) => run === command);
+  const needsCluster = !RUNS_APPLICATIONS || app.services.some(({ run, command }) => run === command);
   const place = folder === undefined ? '' : ` --app ${shellWord(folder)}`;
   const flags = needsCluster ? ` --context .${place}` : place;
   const needed = neededSecrets(app);
@@ -121,7 +127,6 @@ function report(
 ): string[] {
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : ['', title, ...[...new Set(lines)].map((line) => `  ${line}`)];
-  const onlyImages = services.filter(({ run, command }) => run === command).map(({ name }) => name);
   return [
     ...section('Not translated, or to check:', notes),
     ...section(
@@ -129,14 +134,18 @@ function report(
       volumes.map(({ name }) => name),
     ),
     ...section('Build these images, and push them where your cluster can pull them:', builds),
-    ...section(
-      onlyImages.length === 0
-        ? 'Read it through, then start it on this machine. For a cluster, add --context . and use deploy instead of up:'
-        : `A machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.\n` +
-            'Read it through, then deploy it to your current cluster. Unless that is a local one, deploy also needs --registry HOST/PATH:',
-      next,
-    ),
+    ...section(nextTitle(services), next),
   ];
+}
+
+function nextTitle(services: App['services']): string {
+  const toCluster =
+    'Read it through, then deploy it to your current cluster. Unless that is a local one, deploy also needs --registry HOST/PATH:';
+  if (!RUNS_APPLICATIONS) return toCluster;
+  const onlyImages = services.filter(({ run, command }) => run === command).map(({ name }) => name);
+  return onlyImages.length === 0
+    ? 'Read it through, then start it on this machine. For a cluster, add --context . and use deploy instead of up:'
+    : `A machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.\n${toCluster}`;
 }
 
 export function schema(context: CommandContext): Promise<number> {

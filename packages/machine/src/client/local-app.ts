@@ -55,9 +55,9 @@ export class LocalApp {
   /** Loads the file, and warns of `.env` values that Holdfast's variables would hide and of keys without effect. @throws UserError */
   static async load(target: Target): Promise<LocalApp> {
     const { app, file, folder } = await loadApp(target.app, target.cwd);
+    const state = stateFolder(folder);
     for (const clash of await dotenvClashes(app, folder)) target.notify(`warning: ${clash}`);
     for (const note of notesForMachine(app)) target.notify(`note: ${note}`);
-    const state = stateFolder(folder);
     const lost = app.backup && (await (await import('./lost-secrets.ts')).lostSecretsWarning(state));
     if (lost !== undefined) target.notify(lost);
     return new LocalApp({ app, file, folder, state, shell: target.env }, target);

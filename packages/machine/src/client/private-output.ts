@@ -20,6 +20,8 @@ export interface Output {
  * @throws UserError if such a name is inside a folder that a service runs in
  */
 export async function keepPrivate({ app, cwd }: Target, { kind, path }: Output): Promise<void> {
+  // Elsewhere no application has run, and the output is a cluster's.
+  if (process.platform !== 'linux') return;
   const located = await locateApp(app, cwd).catch((error: unknown) => {
     // A cluster's application needs no file here.
     if (!(error instanceof UserError)) throw error;

@@ -1,5 +1,5 @@
 /** Builds the command line of a shadow server and starts it. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { join } from 'node:path';
 import type { LiveSettings } from './live-settings.ts';
 
@@ -42,22 +42,30 @@ export function argumentsOf(folder: string, { startOptions }: LiveSettings): str
     `--tmpdir=${join(folder, 'files')}`,
     `--secure-file-priv=${join(folder, 'files')}`,
     ...settings,
-    ...Object.entries(startOptions).map(([name, value]) => `--${name.replaceAll('_', '-')}=${value}`),
+    ...Object.entries(startOptions)
+      .filter(isPossible)
+      .map(([name, value]) => `--${name.replaceAll('_', '-')}=${value}`),
     ...(process.getuid?.() === 0 ? ['--user=root'] : []),
   ];
+}
+
+/** A Mac's file system usually ignores case. The server then refuses to be told otherwise, and chooses the mode itself if it is not. */
+function isPossible([name, value]: readonly [string, string]): boolean {
+  return process.platform !== 'darwin' || name !== 'lower_case_table_names' || value !== '0';
 }
 
 export function socketOf(folder: string): string {
   return join(folder, 's');
 }
 
-/** Spawns a child that the kernel kills when this process exits. */
+/** Spawns a child that the kernel kills when this process exits. Only Linux can do that, so elsewhere it survives a SIGKILL of this process. */
 export function spawnBound({ program, args, timeZone }: ShadowCommand): ChildProcess {
   // The child gets only the variables that it needs to find programs and libraries.
   const { PATH, LD_LIBRARY_PATH } = process.env;
   const env = { PATH, TZ: timeZone, ...(LD_LIBRARY_PATH === undefined ? {} : { LD_LIBRARY_PATH }) };
-  const command = ['--pdeathsig', 'KILL', program, ...args];
-  return spawn('setpriv', command, { stdio: ['pipe', 'ignore', 'ignore'], env });
+  const options: SpawnOptions = { stdio: ['pipe', 'ignore', 'ignore'], env };
+  if (process.platform !== 'linux') return spawn(program, args, options);
+  return spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], options);
 }
 
 export interface ShadowCommand {

@@ -8,7 +8,7 @@ import type { ChildProcess } from 'node:child_process';
 import { access, mkdir, mkdtemp, readdir, readFile, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { errorCode, OperationError, sleep, sleepOrThrow } from '@holdfast/base';
+import { errorCode, OperationError, orUndefined, sleep, sleepOrThrow } from '@holdfast/base';
 import { readRange } from '@holdfast/base/files';
 import { identify, requireProgram } from '@holdfast/base/processes';
 import { isAccepted } from '@holdfast/mariadb';
@@ -258,7 +258,7 @@ function folderPrefix(): string {
 async function sweepFolders(parent: string): Promise<void> {
   for (const name of await readdir(parent)) {
     const [, pid, start] = /^holdfast-shadow-(\d+)-(\d+)-/.exec(name) ?? [];
-    if (pid === undefined || identify(Number(pid))?.startTicks === Number(start)) continue;
+    if (pid === undefined || isInUse(Number(pid), Number(start))) continue;
     try {
       await rm(join(parent, name), { recursive: true, force: true });
     } catch (error) {
@@ -266,6 +266,12 @@ async function sweepFolders(parent: string): Promise<void> {
       if (code !== 'EACCES' && code !== 'EPERM') throw error;
     }
   }
+}
+
+/** Without /proc there is no start time, so a folder stays while any process has its pid. */
+function isInUse(pid: number, startTicks: number): boolean {
+  if (process.platform === 'linux') return identify(pid)?.startTicks === startTicks;
+  return orUndefined(() => process.kill(pid, 0)) === true;
 }
 
 /**

@@ -40,7 +40,9 @@ export async function uploadArchive(from: string, { cluster, target, progress }:
   if ((await run(`test -e "$1/${MANIFEST}"`)).isDone)
     return target.notify(`The backup's volume has an archive, which is used instead of ${folder}.`);
   progress(`copying ${folder} into the backup's volume`);
-  const tar = spawn('tar', ['-c', '-C', folder, '.'], { env: target.env, stdio: ['ignore', 'pipe', 'pipe'] });
+  // Otherwise macOS adds a file with the attributes of each one.
+  const env = { ...target.env, COPYFILE_DISABLE: '1' };
+  const tar = spawn('tar', ['-c', '-f', '-', '-C', folder, '.'], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = new Promise<unknown>((done) => tar.once('error', done).once('close', done));
   const complaint = text(tar.stderr);
   const unpacked = await run(UNPACK, tar.stdout).finally(() => tar.stdout.destroy());

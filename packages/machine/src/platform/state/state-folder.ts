@@ -5,6 +5,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shortDigest } from '@holdfast/base';
+import { requireLinux } from '../require-linux.ts';
 import { stateVersion } from './state-version.ts';
 
 /** The longest Unix socket path that every program accepts. `sun_path` holds 108 bytes including the terminator. */
@@ -50,11 +51,15 @@ export interface StateFolder {
   readonly sockets: string;
 }
 
-/** Returns the paths for an application in `appFolder`. It creates nothing. */
+/**
+ * Returns the paths for an application in `appFolder`. It creates nothing.
+ * @throws UserError except on Linux. Every command for a machine begins here, so none gets further.
+ */
 export function stateFolder(
   appFolder: string,
   home: { temp: string; uid: number } = defaultHome(),
 ): StateFolder {
+  requireLinux();
   const root = join(appFolder, '.holdfast');
   const inside = join(root, 'run');
   const short = join(home.temp, `holdfast-${home.uid}-${shortDigest(root)}`);
