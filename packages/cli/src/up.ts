@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import { EXIT_FAILED, messageOf, OperationError } from '@holdfast/base';
 import { withSmallHeap } from '@holdfast/base/processes';
-import { shellWord, unquoted } from '@holdfast/base/text';
+import { duration, shellWord, unquoted } from '@holdfast/base/text';
 import { describeProblems } from '@holdfast/client';
 import { schemaHint } from './operations/schema-hint.ts';
 import type { NamedPhasePlan } from '@holdfast/engine';
@@ -125,10 +125,18 @@ function followUp(
 ): Promise<AppStatus | undefined> {
   const target = targetOf(options, context);
   return followFirstStart(
-    (until) => {
-      const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, gone]);
+    async (until) => {
+      using stalled = local.startLimit();
+      const quit = AbortSignal.any([stalled.signal, context.interrupted, gone]);
       const progress = new Progress(context.stderr);
-      return followRelease(poll, { progress, until, quit, pace: local.pace, target }, release);
+      const status = await followRelease(poll, { progress, until, quit, pace: local.pace, target }, release);
+      if (stalled.signal.aborted && (status === undefined || !until(status)))
+        print(
+          context,
+          `No progress for ${duration(local.longestStall)}; the controller keeps trying.`,
+          'stderr',
+        );
+      return status;
     },
     target,
     context,

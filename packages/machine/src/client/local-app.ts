@@ -1,10 +1,12 @@
 /** Brings an application up on this machine: starts or upgrades its controller, and has it load the file. */
 import { existsSync } from 'node:fs';
 import { OperationError, pollUntil } from '@holdfast/base';
+import { patientLimit, type PatientLimit, type Sighting } from '@holdfast/base/liveness';
 import type { LogLine, Target } from '@holdfast/client';
 import type { NamedPhasePlan } from '@holdfast/engine';
 import {
   longestRelease,
+  sightingOf,
   type AppStatus,
   type MachineControl,
   type ReleaseReport,
@@ -28,6 +30,7 @@ import { followLogs, lastOutput } from './log-reader.ts';
 import { runningMismatch } from './running-version.ts';
 import { shellValues } from './shell-values.ts';
 import { startController, type StartedController } from './start-controller.ts';
+import { controllerPid, startThreads } from './start-threads.ts';
 
 /** The polling interval for the controller, in ms. */
 const POLL_INTERVAL = 80;
@@ -51,6 +54,9 @@ export class LocalApp {
   readonly #target: Target;
   /** Whether this command has replaced a controller that hung. */
   #hasReplaced = false;
+  readonly #controllerPid: () => number | undefined;
+  #started: StartedController | undefined;
+  #latest: AppStatus | undefined;
 
   /** Loads the file, and warns of `.env` values that Holdfast's variables would hide and of keys without effect. @throws UserError */
   static async load(target: Target): Promise<LocalApp> {
@@ -66,17 +72,30 @@ export class LocalApp {
   private constructor(setup: LocalVersion, target: Target) {
     this.setup = setup;
     this.#target = target;
+    this.#controllerPid = controllerPid(setup.state);
   }
 
-  /** How long it is worth waiting for the application to become ready, in ms. */
-  get startTimeout(): number {
+  /** How long it is worth waiting for an application that makes no progress, in ms. */
+  get longestStall(): number {
     const { app } = this.setup;
     const hasCanary = app.services.some(({ rollout }) => rollout !== undefined);
     return START_GRACE + longestRelease(app) + (hasCanary ? CANARY_PATIENCE : 0);
   }
 
+  /** Ends after `longestStall` without progress in the statuses that this object has returned. */
+  startLimit(): PatientLimit {
+    return patientLimit(this.longestStall, async () => ({
+      ...sightingOf(this.#latest),
+      ...(await this.#look()),
+    }));
+  }
+
+  readonly #look = async (): Promise<Sighting> => ({
+    threads: await startThreads(this.setup.state, [this.#controllerPid(), this.#started?.pid]),
+  });
+
   get #control(): MachineControl {
-    return controlClient(controlSocket(this.setup.state));
+    return controlClient(controlSocket(this.setup.state), this.#look);
   }
 
   /** Returns what `up` would do now, without changing anything. */
@@ -108,7 +127,8 @@ export class LocalApp {
       this.#target.notify(
         'warning: this starts the application outside its systemd unit; use systemctl start instead',
       );
-    return startController(this.setup);
+    this.#started = await startController(this.setup);
+    return this.#started;
   }
 
   /**
@@ -139,12 +159,14 @@ export class LocalApp {
       if (error instanceof NotRunning) return undefined;
       throw error;
     });
-    return status === undefined || started.hasRival() ? undefined : status;
+    this.#latest = status === undefined || started.hasRival() ? undefined : status;
+    return this.#latest;
   }
 
   /** @throws OperationError when the controller has exited */
-  status(): Promise<AppStatus | undefined> {
-    return this.#control.status().catch(requireStillRunning);
+  async status(): Promise<AppStatus | undefined> {
+    this.#latest = await this.#control.status().catch(requireStillRunning);
+    return this.#latest;
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {
@@ -164,12 +186,10 @@ export class LocalApp {
     if (shell === 'restarted') return true;
     const started = shell && (await startController({ ...this.setup, shell }));
     if (started !== undefined) {
-      const signal = AbortSignal.any([started.gone, this.#target.interrupted]);
-      await pollUntil(() => this.startingStatus(started), {
-        interval: POLL_INTERVAL,
-        timeout: START_GRACE,
-        signal,
-      });
+      this.#started = started;
+      using limit = patientLimit(START_GRACE, this.#look);
+      const signal = AbortSignal.any([started.gone, this.#target.interrupted, limit.signal]);
+      await pollUntil(() => this.startingStatus(started), { interval: POLL_INTERVAL, signal });
       if (!started.gone.aborted) return true;
       if (!started.wasTaken()) {
         this.#target.notify(
@@ -184,12 +204,9 @@ export class LocalApp {
   }
 
   async #untilRunning(): Promise<void> {
-    const polling = {
-      interval: POLL_INTERVAL,
-      timeout: CONTROLLER_TIMEOUT,
-      signal: this.#target.interrupted,
-    };
-    if (await pollUntil(() => this.#isRunning(), polling)) return;
+    using limit = patientLimit(CONTROLLER_TIMEOUT, this.#look);
+    const signal = AbortSignal.any([this.#target.interrupted, limit.signal]);
+    if (await pollUntil(() => this.#isRunning(), { interval: POLL_INTERVAL, signal })) return;
     throw new OperationError(
       `another controller holds the application but has not responded for ${CONTROLLER_TIMEOUT / 1000} s`,
     );

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { errorCode, OperationError, orUndefined, sleep, sleepOrThrow } from '@holdfast/base';
 import { readRange } from '@holdfast/base/files';
+import { childrenLimit } from '@holdfast/base/liveness';
 import { identify, requireProgram } from '@holdfast/base/processes';
 import { isAccepted } from '@holdfast/mariadb';
 import { offsetChanges, pathForVersion, timeZoneTables } from '@holdfast/mariadb/installation';
@@ -59,10 +60,7 @@ export interface ShadowServer extends AsyncDisposable {
   kill(): void;
 }
 
-/**
- * The timeout for creating the system tables and starting, in ms. It usually takes a second, but the machine may be
- * busy.
- */
+/** The timeout for creating the system tables and starting, in ms. It usually takes a second. */
 const startTimeoutMs = 60_000;
 const pollMs = 15;
 /** How long the process may outlive its sockets, in ms. */
@@ -82,7 +80,8 @@ function noRoomIn(folder: string): string {
 export async function startShadow(options: ShadowOptions): Promise<ShadowServer> {
   const { temporary, searchPath, live, timeZones = [] } = options;
   const program = requireProgram('mariadbd', pathForVersion(searchPath, live.version));
-  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startTimeoutMs)]);
+  using stuck = childrenLimit(startTimeoutMs);
+  const signal = AbortSignal.any([options.signal, stuck.signal]);
   await mkdir(temporary, { recursive: true });
   await sweepFolders(temporary);
   const folder = await mkdtemp(join(temporary, folderPrefix()));
@@ -102,7 +101,7 @@ export async function startShadow(options: ShadowOptions): Promise<ShadowServer>
     const { bavail, bsize } = await statfs(folder);
     await rm(folder, { recursive: true, force: true });
     options.signal.throwIfAborted();
-    if (error instanceof OperationError) throw error;
+    if (error instanceof OperationError && error !== stuck.signal.reason) throw error;
     if (bavail * bsize < leastBytes) throw new OperationError(noRoomIn(temporary), { cause: error });
     throw new OperationError(`the shadow server did not start${log}`, { cause: error });
   }
