@@ -7,6 +7,14 @@ export {
   type ShowProgress,
 } from '../src/backup/backup-access.ts';
 export { isKept, requireKeepable } from '../src/backup/copied-keys.ts';
+export {
+  inputsOf,
+  lackOfCredentials,
+  lackOfKey,
+  lackOfSecrets,
+  refuseLacks,
+  type Lack,
+} from '../src/backup/copy-needs.ts';
 export type { Rebuild, RebuildRequest } from '../src/backup/rebuild.ts';
 export {
   flagsOfCopy,
@@ -19,6 +27,7 @@ export {
   generatedNames,
   isKeyAtHand,
   keepCredentials,
+  missingSecrets,
   setMissingSecrets,
   shellCredentials,
 } from '../src/backup/saved-secrets.ts';

@@ -1,8 +1,11 @@
 /** Backs an application up to S3, and restores it elsewhere. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { before, it } from 'node:test';
 import type { S3Server } from '@holdfast/backup/testing/s3-server';
 import { assertRefused } from '@holdfast/backup/testing/shop';
+import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { until } from '@holdfast/testing/until';
 import { WITHIN } from '../../support/deployed-folder.ts';
 import type { Holdfast } from '../../support/holdfast.ts';
@@ -37,6 +40,35 @@ export function inS3(resources: AsyncDisposableStack): void {
     );
     s3.behaviour = 'correct';
     await shop.kubectl('wait', 'app/shop', '--for=condition=BackedUp', '--timeout=120s');
+  });
+
+  it('names all that a copy lacks before it changes anything, with commands that provide it', async (t) => {
+    await using staging = await holdfast.namespace('lacking');
+    const env = '{ MAIL: { secret: mail, key: password }, MODE: { configMap: modes, key: KEY } }';
+    const read = (name: string): string => readFileSync(join(shop.folder.path, name), 'utf8');
+    await using folder = await AppFolder.create(read('holdfast.yaml'), {
+      files: {
+        'page.html': read('page.html'),
+        'vars.env': read('vars.env'),
+        'lacking.yaml': `services: { web: { env: ${env} } }\n`,
+      },
+      env: { AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '', KUBECONFIG: holdfast.cluster.kubeconfig },
+    });
+    const original = new Shop(holdfast, folder, shop.namespace);
+    const refusal = async (): Promise<string> => {
+      const result = await original.run('restore', '--into', staging.name, '--values', 'lacking.yaml');
+      assertRefused(result, 2, /--keep vars\.env/);
+      return result.stderr;
+    };
+    const first = await refusal();
+    t.diagnostic(first);
+    assert.match(first, /s3 AWS_ACCESS_KEY_ID.*s3 AWS_SECRET_ACCESS_KEY.*mail password.*configmap modes/s);
+    assert.equal(await holdfast.cluster.kubectl(['get', 'apps,secrets', '-n', staging.name, '-o=name']), '');
+    for (const [, program, args = ''] of first.matchAll(/^ {4}(holdfast|kubectl) (.+?)(?: +#.*)?$/gm)) {
+      if (program === 'kubectl') await holdfast.cluster.kubectl(args.split(' '));
+      else assert.equal((await folder.pipe('value', args.split(' '))).code, 0, args);
+    }
+    assert.doesNotMatch(await refusal(), /secret set|kubectl/);
   });
 
   it('makes a staging copy in another namespace, which has no backup', async () => {

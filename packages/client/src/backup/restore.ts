@@ -67,9 +67,9 @@ export async function planRestore(
   request: RebuildRequest,
   progress: ShowProgress,
 ): Promise<PlannedRestore> {
-  if (request.into !== undefined) await flushOriginal(target, request, progress).catch(() => undefined);
   const rebuild = await platformOf(target).rebuild(target, request, progress);
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
+  if (request.into !== undefined) await flushOriginal(target, request, progress).catch(() => undefined);
   const { effect } = rebuild;
   const { source, plan, state } = await readArchive(rebuild, { target, to, request }, progress);
   const isOwn = (request.from ?? request.into) === undefined;
@@ -160,14 +160,11 @@ export async function readArchive(
   const entry = keepsSecrets(request) ? undefined : plan.point.entry;
   const query = { source, named, entry, needed: neededValues(app, missing) };
   const state = newest && (await rebuild.run('state', query, progress));
-  const notes =
+  const note =
     into === undefined
-      ? [unsetSecretsWarning(missing, state?.secrets, targetFlags(target))]
-      : [
-          unsetSecretsWarning(missing, undefined, flagsOfCopy(target, into)),
-          ownKeysNote(app, state?.generated, request.keep),
-        ];
-  for (const note of notes.filter((one) => one !== undefined)) target.notify(note);
+      ? unsetSecretsWarning(missing, state?.secrets, targetFlags(target))
+      : ownKeysNote(app, state?.generated, request.keep);
+  if (note !== undefined) target.notify(note);
   return { source, plan, state };
 }
 

@@ -12,6 +12,7 @@ import { neededSecrets, type App } from '@holdfast/spec';
 import type { Target } from '../app-client.ts';
 import type { SecretStore } from '../secrets/secret-store.ts';
 import { requireSecretNames, secretEntries, type SecretEntry } from '../secrets/secrets.ts';
+import { secretCommand } from './copy-needs.ts';
 
 /** Returns the names of the services' generated values, as `SERVICE.VARIABLE`. Pure. */
 export function generatedNames({ services }: App): string[] {
@@ -41,10 +42,7 @@ export function unsetSecretsWarning(
 ): string | undefined {
   const commands = missing
     .filter((entry) => !hasSecret(saved, entry))
-    .map(
-      ({ secret, key, usedBy }) =>
-        `  holdfast secret set ${secret} ${key ?? 'KEY'}${flags}   # for ${usedBy.join(', ')}`,
-    );
+    .map((entry) => `  ${secretCommand(entry, flags)}`);
   return commands.length === 0
     ? undefined
     : [

@@ -12,14 +12,19 @@ import {
 } from '@holdfast/backup/options';
 import { defined, messageOf, UserError } from '@holdfast/base';
 import { readIfThere, writeFileSafely } from '@holdfast/base/files';
+import { shellWord } from '@holdfast/base/text';
 import type { Target } from '@holdfast/client';
 import {
   isKept,
   isKeyAtHand,
   keepCredentials,
+  lackOfCredentials,
+  lackOfKey,
   noBackup,
+  refuseLacks,
   requireKeepable,
   setMissingSecrets,
+  type Lack,
   type Rebuild,
   type RebuildRequest,
   type ShowProgress,
@@ -49,6 +54,7 @@ import { controlSocket, stateFolder, type StateFolder } from '../platform/state/
 import type { AppFolder } from './app-folder.ts';
 import { inProcess, type LocalBackup } from './backup.ts';
 import { controlClient, unlessGone } from './control-client.ts';
+import { lacksOfCopy } from './copy-needs.ts';
 import { lockMachine } from './locked-machine.ts';
 import { secretsIn } from './secrets.ts';
 import { stopOnMachine } from './stop.ts';
@@ -71,6 +77,11 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
   requireKeepable(app, request.keep);
   const own = { folder, state: stateFolder(folder) };
   if ((from ?? into ?? secrets) === undefined && (await runsWithData(own.state))) return undefined;
+  if (into !== undefined)
+    refuseLacks([
+      ...(await lacksOfCopy(into, target.cwd, app)),
+      ...(await lacksOfSource(app, own, target, request)),
+    ]);
   const place = into === undefined ? own : await stagingFolder(resolve(target.cwd, into), app, folder);
   await refuseOrphans(place.state);
   const backup = await sourceOf(app, own, target, request);
@@ -221,12 +232,7 @@ const UNKNOWN = { app: '', database: '', keep: Infinity, schedule: '', encrypt: 
 >;
 
 async function stagingFolder(folder: string, app: App, original: string): Promise<AppFolder> {
-  const copy = await loadApp(folder, '/').catch((cause: unknown) => {
-    throw new UserError(
-      `--into needs a copy of the application's files, without .holdfast, such as: git worktree add ${folder}`,
-      { cause },
-    );
-  });
+  const copy = await loadApp(folder, '/');
   if (copy.folder === original)
     throw new UserError(`--into needs another folder than that of ${app.name} itself`);
   const state = stateFolder(copy.folder);
@@ -238,6 +244,22 @@ function stillRunning({ root }: StateFolder): UserError {
   return new UserError(
     `the application runs in ${dirname(root)}, and this restore replaces its secrets too. Stop it first: holdfast down`,
   );
+}
+
+async function lacksOfSource(
+  app: App,
+  own: AppFolder,
+  target: Target,
+  request: RebuildRequest,
+): Promise<(Lack | undefined)[]> {
+  // Another archive may be in another store, and need no key.
+  if (request.from !== undefined) return [];
+  const isInShell = credentialKeys(app.backup?.to).every((key) => Boolean(target.env[key]));
+  const flags = target.app === undefined ? '' : ` --app ${shellWord(target.app)}`;
+  return [
+    isInShell ? undefined : await lackOfCredentials(app, secretsIn(own.state), flags),
+    lackOfKey(app, [...request.identities, ...(await keysOf(own))]),
+  ];
 }
 
 /** The store's credentials were a secret in the lost state folder, so they are taken from the shell's variables instead. */

@@ -1,9 +1,8 @@
 /** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
 import { randomBytes } from 'node:crypto';
-import { UserError } from '@holdfast/base';
 import { shellWord } from '@holdfast/base/text';
 import type { Target } from '@holdfast/client';
-import { isKept, requireKeepable, shellCredentials } from '@holdfast/client/backup';
+import { isKept, requireKeepable, shellCredentials, type Lack } from '@holdfast/client/backup';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { neededSecrets, type App } from '@holdfast/spec';
 import { generatedValues } from '../../platform/objects/service-environment.ts';
@@ -30,13 +29,14 @@ export function valuesOfCopy(
 
 /**
  * The copy is deployed from the original's folder, so it would be sent the same env files. An upload is named by its content.
- * @throws UserError unless each such file is to be kept, and for anything else in `keep` that is no generated value
+ * @returns the lack of other files, unless each of those is to be kept
+ * @throws UserError for anything else in `keep` that is no generated value
  */
-export async function refuseOriginalsFiles(
+export async function lackOfOwnFiles(
   { client, ref }: ClusterApp,
   target: Target,
   keep: readonly string[] = [],
-): Promise<void> {
+): Promise<Lack | undefined> {
   const { app, spec, folder } = await loadClusterFile(target);
   const { services: packed } = await packServiceFiles(ref, spec.services, folder);
   const uploads = Object.entries(spec.services)
@@ -57,11 +57,11 @@ export async function refuseOriginalsFiles(
     ({ file, secret }) => !keep.includes(file) && deployed.includes(JSON.stringify(secret)),
   );
   const files = [...new Set(shared.map(({ file }) => file))];
-  if (files.length > 0)
-    throw new UserError(
-      `the copy would get the original's secrets in ${files.join(', ')}, so nothing was changed. ` +
-        `Give it other files with --values FILE, or add ${files.map((file) => `--keep ${shellWord(file)}`).join(' ')}`,
-    );
+  if (files.length === 0) return undefined;
+  const flags = files.map((file) => `--keep ${shellWord(file)}`).join(' ');
+  return {
+    text: `It would get the original's secrets in ${files.join(', ')}. Give it other files with --values FILE, or add ${flags}`,
+  };
 }
 
 /** Takes back what `keepCredentials` has stored, with which the original's archive could be read and deleted. */

@@ -3,7 +3,7 @@ import { credentialKeys } from '@holdfast/backup/options';
 import { NOT_RESTORED_YET } from '@holdfast/backup/status';
 import { UserError } from '@holdfast/base';
 import { targetFlags, type Target } from '@holdfast/client';
-import { keepCredentials, type RebuildRequest } from '@holdfast/client/backup';
+import { keepCredentials, lackOfKey, refuseLacks, type RebuildRequest } from '@holdfast/client/backup';
 import { RESOURCE_TYPES } from '@holdfast/kube';
 import { migratedDatabases, type App } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
@@ -18,6 +18,7 @@ import { loadClusterFile } from '../deploy/cluster-file.ts';
 import { uploadFiles } from '../deploy/upload-files.ts';
 import { otherOwner } from '../down-blocker.ts';
 import { clusterSecrets } from '../secrets.ts';
+import { lacksOfCopy } from './copy-needs.ts';
 import { holdToDeployWith, lacksDatabase } from './starting-point.ts';
 
 /** An App that Helm or a GitOps tool manages keeps its spec. */
@@ -37,6 +38,8 @@ export interface Destination {
   readonly original: string;
   /** The archive of which the App is a staging copy. */
   readonly copyOf: string | undefined;
+  /** The keys that are at hand for that archive. */
+  readonly identities: readonly string[];
 }
 
 /**
@@ -45,24 +48,27 @@ export interface Destination {
  */
 export async function deployForRestore(
   destination: Destination,
-  { registry, copyLogin }: RebuildRequest,
+  request: RebuildRequest,
   given: Target,
 ): Promise<() => Promise<void>> {
-  const { cluster, live, original, copyOf } = destination;
+  const { cluster, app, live, original, copyOf, identities } = destination;
+  const { registry, copyLogin, from } = request;
   const { ref } = cluster;
   const target = { ...given, namespace: ref.namespace };
   const hold = holdToDeployWith(live, await hasDatabaseVolumes(cluster));
-  if (copyOf !== undefined) requireCopy(destination, hold);
+  const deployment = isManagedElsewhere(live)
+    ? undefined
+    : { registry, copyLogin, createNamespace: live === undefined, restore: { hold, original } };
+  if (copyOf !== undefined) {
+    requireCopy(destination, hold);
+    const lacks = await lacksOfCopy(destination, request, deployment, target);
+    refuseLacks([...lacks, from === undefined ? lackOfKey(app, identities) : undefined]);
+  }
   await requireCredentials(destination, target);
   const deploy = async (): Promise<void> => {
-    if (isManagedElsewhere(live))
+    if (deployment === undefined)
       return target.notify(`Another tool manages ${ref.name}, so its spec stays as it is.`);
-    await deployApp(target, {
-      registry,
-      copyLogin,
-      createNamespace: live === undefined,
-      restore: { hold, original },
-    });
+    await deployApp(target, deployment);
   };
   if (hold === undefined && copyOf === undefined && live?.spec.backup !== undefined) return deploy;
   if (live !== undefined && hold !== undefined) await annotate(cluster, ANNOTATIONS.hold, hold);

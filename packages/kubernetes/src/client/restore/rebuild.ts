@@ -31,7 +31,7 @@ import { findClusterApp, type ClusterApp } from '../connection.ts';
 import { clusterDatabase } from '../database.ts';
 import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { refuseOriginalsFiles, removeCredentials, valuesOfCopy } from './copy-secrets.ts';
+import { removeCredentials, valuesOfCopy } from './copy-secrets.ts';
 import { annotate, deployForRestore, desiredApp, requireCredentials } from './deploy-for-restore.ts';
 import { endLossWarning, restartLedger, writeGenerated, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
@@ -101,8 +101,14 @@ async function deployed(own: ClusterApp, request: RebuildRequest, target: Target
   const app = await desiredApp(live, target);
   const given = sourceOf(app, request);
   const source = into === undefined ? given : await sourceOfCopy(given, into, own, target);
-  if (into !== undefined) await refuseOriginalsFiles(own, target, request.keep);
-  const destination = { cluster, app, live, original, copyOf: into && source.from };
+  const destination = {
+    cluster,
+    app,
+    live,
+    original,
+    copyOf: into && source.from,
+    identities: source.identities,
+  };
   return { cluster, app, source, finishDeploy: await deployForRestore(destination, request, target) };
 }
 
