@@ -2,6 +2,7 @@
 import { disasterRecovery } from './scenarios/new-user/disaster-recovery.ts';
 import { documentedCommands } from './scenarios/new-user/documented-commands.ts';
 import { firstDeploy } from './scenarios/new-user/first-deploy.ts';
+import { githubActions } from './scenarios/new-user/github-actions.ts';
 import { installation } from './scenarios/new-user/installation.ts';
 import { lostMachine } from './scenarios/new-user/lost-machine.ts';
 import { journey } from './support/journey.ts';
@@ -13,6 +14,7 @@ journey(
     installation,
     'documented-commands': documentedCommands,
     'first-deploy': firstDeploy,
+    'github-actions': githubActions,
     'lost-machine': lostMachine,
     'disaster-recovery': disasterRecovery,
   },

@@ -118,6 +118,20 @@ export async function userWithPackage(
   return { cluster, folder, host: `${new URL(api).hostname}:5000`, env };
 }
 
+/** Installs the controller from the images that the nodes have, which spares `deploy` two builds. */
+export async function installTestController({ folder, env }: NewUser): Promise<void> {
+  const chart = join(folder, 'node_modules/holdfast/charts/holdfast');
+  const images = [
+    'image.repository=localhost/holdfast',
+    'databaseImage.repository=localhost/holdfast-database',
+  ];
+  const values = [...images, 'image.tag=test', 'databaseImage.tag=test', 'replicas=1'].join();
+  const flags = ['--namespace=holdfast-system', '--create-namespace', '--wait', `--set=${values}`];
+  succeeded(
+    await runProgram([`${CACHE}/helm4`, 'install', 'holdfast', chart, ...flags], { cwd: folder, env }),
+  );
+}
+
 /** What the package is made from. */
 const PACKED =
   'packages bin charts images docs scripts README.md LICENSE CHANGELOG.md package.json package-lock.json tsconfig.json';

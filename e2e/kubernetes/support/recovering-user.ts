@@ -13,7 +13,15 @@ import { repository } from '../../../test/cluster/run-script.ts';
 import { until } from '@holdfast/testing/until';
 import { AppFolder } from '@holdfast/machine/testing/app-folder';
 import { PASSWORD, startDistribution, USER } from './distribution.ts';
-import { CACHE, newUser, NODE, runProgram, succeeded, type NewUser, type Result } from './new-user.ts';
+import {
+  installTestController,
+  newUser,
+  NODE,
+  runProgram,
+  succeeded,
+  type NewUser,
+  type Result,
+} from './new-user.ts';
 
 export const PRODUCTION = '--environment production';
 export const MAIL_PASSWORD = 'mail-5eCret';
@@ -100,17 +108,8 @@ export class RecoveringUser {
     this.#registry = await startDistribution(this.user.host, this.user.folder);
   }
 
-  /** Installs the controller from the images that the nodes have, which spares `deploy` two builds. */
-  async installController(): Promise<void> {
-    const chart = join(this.user.folder, 'node_modules/holdfast/charts/holdfast');
-    const images = [
-      'image.repository=localhost/holdfast',
-      'databaseImage.repository=localhost/holdfast-database',
-    ];
-    const values = [...images, 'image.tag=test', 'databaseImage.tag=test', 'replicas=1'].join();
-    await this.must(
-      `${CACHE}/helm4 install holdfast ${chart} -n holdfast-system --create-namespace --wait --set ${values}`,
-    );
+  installController(): Promise<void> {
+    return installTestController(this.user);
   }
 
   async loseClusterAndRegistry(): Promise<void> {

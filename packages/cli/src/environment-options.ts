@@ -17,8 +17,8 @@ export async function optionsOf(command: Command, cwd: string): Promise<CommonOp
   if (name === undefined) {
     const isOnMachine =
       options.context === undefined && command.options.some(({ long }) => long === '--context');
-    // Without a context, `export` still writes for a cluster.
-    if (isOnMachine && command.name() !== 'export' && options.values !== undefined)
+    // Without a context, `build` and `export` still work for a cluster.
+    if (isOnMachine && !['build', 'export'].includes(command.name()) && options.values !== undefined)
       throw new UserError('--values applies to a cluster; add --context NAME or --environment NAME');
     return options;
   }

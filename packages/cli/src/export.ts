@@ -8,6 +8,9 @@ const TAKE_OVER = 'If `holdfast deploy` created the App there, add: --take-owner
 
 export interface ExportOptions extends CommonOptions {
   readonly holdfastImage?: string;
+  readonly registry?: string;
+  /** False leaves the cluster alone, even if the environment names one. */
+  readonly cluster?: boolean;
 }
 
 export async function exportTo(
@@ -15,8 +18,10 @@ export async function exportTo(
   options: ExportOptions,
   context: CommandContext,
 ): Promise<number> {
-  const exported = await exportApp(targetOf(options, context), { ...options, folder });
-  const { name, namespace = 'NAMESPACE', images, timeout } = exported;
+  const { context: _, namespace: __, ...withoutCluster } = options;
+  const target = targetOf(options.cluster === false ? withoutCluster : options, context);
+  const exported = await exportApp(target, { ...options, folder });
+  const { name, namespace = options.namespace ?? 'NAMESPACE', images, timeout } = exported;
   // Helm takes a bare name for that of a chart in a repository.
   const chart = /^\.{0,2}\//.test(folder) ? folder : `./${folder}`;
   const cluster =
@@ -29,7 +34,7 @@ export async function exportTo(
         `Wrote the chart of ${name} to ${folder}, with these images:`,
         ...Object.entries(images).map(([key, image]) => `  ${key}: ${image}`),
         `Commit it, or install it: helm upgrade --install ${name} ${shellWord(chart)} --namespace ${namespace}${cluster} --timeout ${timeout}`,
-        ...(options.context === undefined ? [] : [TAKE_OVER]),
+        ...(target.context === undefined ? [] : [TAKE_OVER]),
       ].join('\n'),
     );
   return 0;

@@ -1,5 +1,6 @@
 /** Defines the commands that deploy an application to a cluster and change its version. */
 import type { Command } from 'commander';
+import type { BuildOptions } from '../build.ts';
 import type { AddCommand } from '../command.ts';
 import type { DeployOptions, ReleaseOptions } from '../deploy.ts';
 import type { ExportOptions } from '../export.ts';
@@ -80,14 +81,31 @@ function following(command: Command): Command {
 
 export function addExport(add: AddCommand): void {
   onCluster(
+    add<BuildOptions>(
+      'build',
+      'build and push the images without deploying, so that export can pin them',
+      async (c, o) => (await import('../build.ts')).build(o, c),
+      { examples: ['build production', 'build --registry ghcr.io/team --context production'] },
+    ),
+  )
+    .argument(...ENVIRONMENT_ARGUMENT)
+    .option('--registry <registry>', 'push the images there')
+    .option('--allow-public', 'allow a push to a repository that may be public, as on Docker Hub');
+  onCluster(
     add<ExportOptions>(
       'export <folder>',
       'write a chart for Helm, Argo CD or Flux, with every image pinned by digest',
       async (c, o, [folder = '']) => (await import('../export.ts')).exportTo(folder, o, c),
       { examples: ['export deploy/shop --context production'] },
     ),
-  ).option(
-    '--holdfast-image <image>',
-    "Holdfast's image for the chart's hooks (default: that of the deployed routers)",
-  );
+  )
+    .option(
+      '--registry <registry>',
+      'pin the images that build or deploy has pushed there for the present source',
+    )
+    .option('--no-cluster', 'read no cluster, even if the environment names one')
+    .option(
+      '--holdfast-image <image>',
+      "Holdfast's image for the chart's hooks (default: that of the deployed routers, or the registry's)",
+    );
 }

@@ -7,13 +7,15 @@ import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 import { initialDataAdvice, type Target } from '@holdfast/client';
 import { notesForCluster } from '@holdfast/spec';
 import { appFromData } from '@holdfast/spec/parse';
-import { connectCluster } from './connection.ts';
-import { pullSecretName, withDeployedAdditions } from './deploy/built-images.ts';
+import { findApp } from './app-access.ts';
+import { connectCluster, type Cluster } from './connection.ts';
+import { builtServices, pullSecretName, withDeployedAdditions } from './deploy/built-images.ts';
 import { bundleOf } from './deploy/bundle.ts';
 import { loadClusterFile, type ClusterFile } from './deploy/cluster-file.ts';
 import { migrationsForImages } from './deploy/migration-files.ts';
 import { EXPORT_HEADER, exportedChart, type ChartFiles } from './export/chart-text.ts';
 import { readDeployed, type Deployed } from './export/deployed-images.ts';
+import type { FromRegistry } from './export/from-registry.ts';
 import { pinImages, withBuiltMigrations } from './export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './export/secret-content.ts';
 import { helmTimeout, longestWait } from './longest-wait.ts';
@@ -22,8 +24,10 @@ const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 
 export interface ExportRequest {
   readonly folder: string;
-  /** The image of the chart's hooks. The default is that of the deployed routers. */
+  /** The image of the chart's hooks. The default is that of the deployed routers, or else the registry's. */
   readonly holdfastImage?: string;
+  /** Where built images are looked up. Without it, they are those of the deployed App. */
+  readonly registry?: string | undefined;
 }
 
 export interface Exported {
@@ -44,9 +48,11 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   const file = await loadClusterFile(target);
   const { name } = file.app;
   const cluster = target.context === undefined ? undefined : await connectCluster(target);
-  const deployed = cluster && (await readDeployed(cluster, name));
-  const written = await completedSpec(file, deployed, target);
-  const { spec, holdfast, images, notes } = pinImages(written, request.holdfastImage, deployed);
+  const deployed = cluster && (await deployedIn(cluster, name, request));
+  const pushed = await pushedFor(file, deployed, request, target);
+  const written = await completedSpec(file, pushed, deployed, target);
+  const ofHooks = request.holdfastImage ?? deployed?.holdfast ?? pushed?.holdfast;
+  const { spec, holdfast, images, notes } = pinImages(written, ofHooks, deployed);
   // The namespace is not exported, because the chart takes it from the release.
   const bundle = await bundleOf({ ...file, spec, app: appFromData(spec) }, 'default');
   const mounted = await readMountedFiles(file);
@@ -56,6 +62,10 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   await writeChart(folder, exportedChart(await readChart(APP_CHART), bundle, holdfast, waitSeconds));
   for (const note of [...notesForCluster(file.app), ...initialDataAdvice(file.app), ...notes])
     target.notify(`warning: ${note}`);
+  if ((await pushed?.isUnchanged()) === false)
+    target.notify(
+      `warning: ${request.folder} is part of a build context, so each export makes the images outdated. Add it to .dockerignore`,
+    );
   for (const path of new Set(mounted.map(({ file: named }) => named)))
     target.notify(
       `warning: the chart contains ${path} unencrypted; commit it only if that file has no secret`,
@@ -69,16 +79,47 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   };
 }
 
+/** With a registry, the App need not exist yet. */
+async function deployedIn(
+  cluster: Cluster,
+  name: string,
+  { registry }: ExportRequest,
+): Promise<Deployed | undefined> {
+  const { client, namespace } = cluster;
+  const isNew = registry !== undefined && (await findApp(client, { namespace, name })) === undefined;
+  return isNew ? undefined : readDeployed(cluster, name);
+}
+
+/** Returns undefined if there is no registry, or nothing to look up in it. */
+async function pushedFor(
+  file: ClusterFile,
+  deployed: Deployed | undefined,
+  { registry, holdfastImage }: ExportRequest,
+  target: Target,
+): Promise<FromRegistry | undefined> {
+  if (registry === undefined) return undefined;
+  const hasBuilds = builtServices(file).length > 0 || (await migrationsForImages(file)).length > 0;
+  if (!hasBuilds && (holdfastImage ?? deployed?.holdfast) !== undefined) return undefined;
+  // A deployed App keeps its node selector, or its lack of one.
+  return (await import('./export/from-registry.ts')).fromRegistry(
+    file,
+    registry,
+    deployed === undefined,
+    target,
+  );
+}
+
 /** Adds what `deploy` adds to the file's spec. */
 async function completedSpec(
   file: ClusterFile,
+  pushed: FromRegistry | undefined,
   deployed: Deployed | undefined,
   { notify }: Target,
 ): Promise<ClusterFile['spec']> {
-  const { spec } = withDeployedAdditions(file, deployed?.spec);
+  const { spec } = withDeployedAdditions({ ...file, spec: pushed?.spec ?? file.spec }, deployed?.spec);
   if (spec.imagePullSecrets !== file.spec.imagePullSecrets)
     notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
-  const built = await migrationsForImages(file);
+  const built = pushed === undefined ? await migrationsForImages(file) : [];
   return built.reduce((before, { additional }) => withBuiltMigrations(before, additional), spec);
 }
 

@@ -26,7 +26,9 @@ const gate = parse(gateText) as typeof workflow;
 const actionlint = await cachedProgram('actionlint');
 
 /** The optional linters are off, so that the result does not depend on what is installed. */
-function lint(input: string): SpawnSyncReturns<string> {
+function lint(workflowText: string): SpawnSyncReturns<string> {
+  // actionlint does not check the inputs of a version that it does not know.
+  const input = workflowText.replaceAll('actions/checkout@v7', 'actions/checkout@v6');
   const options = { input, encoding: 'utf8', timeout: TIMEOUT_MS } as const;
   return spawnSync(actionlint, ['-shellcheck=', '-pyflakes=', '-'], options);
 }
@@ -58,6 +60,18 @@ function runStep(id: string, cwd: string, env: Record<string, string> = {}): Spa
 test('actionlint accepts the workflows', () => {
   for (const { status, stdout, stderr } of [text, gateText].map(lint))
     assert.equal(status, 0, stdout + stderr);
+});
+
+test("actionlint accepts the manual's workflows, and catches a mistake in each", () => {
+  const page = readFileSync(join(repository, 'docs/kubernetes/github-actions.md'), 'utf8');
+  const blocks = [...page.matchAll(/^```yaml\n([^]*?)^```$/gm)].map(([, block = '']) => block);
+  const workflows = blocks.filter((block) => /^jobs:/m.test(block));
+  assert.equal(workflows.length, 2);
+  for (const one of workflows) {
+    const { status, stdout, stderr } = lint(one);
+    assert.equal(status, 0, stdout + stderr);
+    assert.match(lint(one.replace('github.token', 'github.tokn')).stdout, /"tokn" is not defined/);
+  }
 });
 
 test('the jobs that test have the whole history', () => {

@@ -2,7 +2,7 @@
  * Everything that comes before the App is applied: images, the controller, the namespace and the pull secret. Planning
  * changes nothing. Each step is idempotent and is planned from what exists, so running a failed deploy again resumes it.
  */
-import { messageOf, OperationError, UserError, valueAt } from '@holdfast/base';
+import { messageOf, UserError, valueAt } from '@holdfast/base';
 import { version } from '@holdfast/base/processes';
 import type { Target } from '@holdfast/client';
 import { RESOURCE_TYPES, unlessForbidden } from '@holdfast/kube';
@@ -22,14 +22,11 @@ import type { ControllerPlan } from './controller/controller-plan.ts';
 import { helmUpgrade } from './controller/helm-upgrade.ts';
 import { checkedControllerPlan, installController } from './controller/install-controller.ts';
 import { createNamespace } from './create-namespace.ts';
-import { buildCommand, findBuilder } from './images/builder.ts';
+import { applicationImages, findImages, imageSteps, registryAt } from './images/image-steps.ts';
 import { nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
 import { isLocalCluster } from './images/local-clusters.ts';
-import { migrationsImage } from './images/migrations-image.ts';
-import { findLogin } from './images/registry-login.ts';
-import { parseRegistry, type Registry } from './images/registry.ts';
-import { runFolded } from './images/run-tool.ts';
-import { ownImages, ownTag, serviceImages, type DesiredImage } from './images/desired-images.ts';
+import type { Registry } from './images/registry.ts';
+import { ownImages, ownTag, type DesiredImage } from './images/desired-images.ts';
 import {
   architectureIn,
   onArchitecture,
@@ -41,6 +38,7 @@ import {
 import { publicationRefusal } from './images/registry-exposure.ts';
 import type { ImageMigrations } from './migration-files.ts';
 import { planPullSecrets, type PullSecret } from './pull-secrets.ts';
+import { runSteps, type Step } from './steps.ts';
 
 export interface Preparation {
   /** What is already there. */
@@ -48,11 +46,6 @@ export interface Preparation {
   readonly steps: readonly Step[];
   /** Returns the file with its images, once the steps have run. */
   file(): ClusterFile;
-}
-
-interface Step {
-  readonly description: string;
-  run(): Promise<unknown>;
 }
 
 interface Inputs {
@@ -67,9 +60,6 @@ interface Inputs {
   readonly force: boolean;
 }
 
-/** The references that pods use. A step adds those that were missing. */
-type References = Map<DesiredImage, string>;
-
 /** Returns undefined if images have nowhere to go: there is no registry, and the cluster is not a local one. */
 export async function planPreparation(
   inputs: Inputs,
@@ -77,7 +67,7 @@ export async function planPreparation(
 ): Promise<Preparation | undefined> {
   const { target, cluster, file } = inputs;
   const { client, namespace } = cluster;
-  const registry = address === undefined ? undefined : await withLogin(parseRegistry(address), target);
+  const registry = address === undefined ? undefined : await registryAt(address, target);
   const { context = '' } = await withExplicitContext(target);
   if (registry === undefined && !isLocalCluster(context)) return undefined;
   // Files that cannot be sent are reported before any build.
@@ -112,10 +102,6 @@ async function nodeChoice(
   };
 }
 
-async function withLogin(registry: Registry, { env }: Target): Promise<Registry> {
-  return { ...registry, env, login: await findLogin(registry.prefix, env) };
-}
-
 interface Destination {
   readonly store: ImageStore;
   readonly registry: Registry | undefined;
@@ -139,12 +125,8 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const isKept = controller.action === 'keep';
   const ofNamespace = await namespaceSteps(cluster);
   await tryUnbuilt(inputs, destination.live, controller, ofNamespace);
-  const services = await serviceImages(file, platform, target.env);
-  const ofMigrations = migrations.map(({ additional, contents }) => ({
-    additional,
-    image: migrationsImage(file.app.name, contents, platform, target.env),
-  }));
-  const images = [...services, ...ofMigrations.map(({ image }) => image), ...own];
+  const application = await applicationImages(file, migrations, platform, target);
+  const images = [...application.images, ...own];
   const references = await findImages(store, images);
   const missing = images.filter((image) => !references.has(image));
   const refusal = publicationRefusal(
@@ -160,8 +142,6 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
     { client, registry, secrets: Object.values(secrets), mayCopyLogin },
     target,
   );
-  const imageOf = (service: string): string | undefined =>
-    [...references].find(([image]) => image.services.includes(service))?.[1];
   const forController = (): { images: Map<string, string>; pullSecret: string | undefined } => ({
     images: new Map(own.map((image) => [image.name, references.get(image) ?? ''])),
     pullSecret: pulls.has(secrets.controller) ? secrets.controller?.name : undefined,
@@ -178,13 +158,11 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
       ...pulls.steps,
       ...(isKept ? [] : [controllerStep(inputs, controller, forController, architecture)]),
     ],
-    file() {
-      const built = onArchitecture(
-        withImages(file, imageOf, pulls.has(secrets.app)),
+    file: () =>
+      onArchitecture(
+        application.fileWith(references, pulls.has(secrets.app)),
         selectsNodes ? architecture : undefined,
-      );
-      return withMigrationsImages(built, ofMigrations, ({ image }) => references.get(image));
-    },
+      ),
   };
 }
 
@@ -204,13 +182,6 @@ async function tryUnbuilt(
   });
 }
 
-async function findImages(store: ImageStore, images: readonly DesiredImage[]): Promise<References> {
-  const found = await Promise.all(images.map(async (image) => [image, await store.find(image)] as const));
-  return new Map(
-    found.flatMap(([image, reference]) => (reference === undefined ? [] : [[image, reference]])),
-  );
-}
-
 /** Plans the controller, and lists the images of Holdfast itself that it needs. */
 async function planOwn(
   { cluster, target }: Inputs,
@@ -225,29 +196,6 @@ async function planOwn(
   // The chart's default tag must exist, or the user's next `helm upgrade` with their own values would break the controller.
   const tag = controller.release === undefined ? offer.tag : offer.version;
   return { controller, own: controller.needsImages ? ownImages(tag, platform, target.env) : [] };
-}
-
-async function imageSteps(
-  images: readonly DesiredImage[],
-  { store, platform }: Destination,
-  references: References,
-  target: Target,
-): Promise<Step[]> {
-  if (images.length === 0) return [];
-  const builder = await findBuilder(target);
-  return images.flatMap((image) => {
-    const name = taggedName(store, image);
-    return [
-      {
-        description: `build ${name} for ${platform} with ${builder}`,
-        run: () => image.withInput((input) => runFolded(buildCommand(builder, name, input), target)),
-      },
-      {
-        description: `${store.verb} ${name}`,
-        run: async () => references.set(image, await store.add(image, builder)),
-      },
-    ];
-  });
 }
 
 /**
@@ -311,21 +259,8 @@ async function namespaceSteps(cluster: Cluster): Promise<Step[]> {
     : [];
 }
 
-/** Runs the steps in order, and returns the file with its images. A failure names its step. */
-export async function prepare(
-  preparation: Preparation,
-  { notify, interrupted }: Target,
-): Promise<ClusterFile> {
-  const { steps } = preparation;
-  for (const [index, step] of steps.entries()) {
-    notify(`[${index + 1}/${steps.length}] ${step.description}`);
-    try {
-      await step.run();
-      if (interrupted.aborted) throw new OperationError('interrupted');
-    } catch (error) {
-      const message = `cannot ${step.description}: ${messageOf(error)}\nRun the command again to resume.`;
-      throw error instanceof UserError ? new UserError(message) : new OperationError(message);
-    }
-  }
+/** Runs the steps, and returns the file with its images. */
+export async function prepare(preparation: Preparation, target: Target): Promise<ClusterFile> {
+  await runSteps(preparation.steps, target);
   return preparation.file();
 }

@@ -56,7 +56,10 @@ test('a build is replaced with its deployed image, and is refused without one', 
     migrations: { image: `web@${A}` },
   });
   assert.equal(notes.length, 2);
-  assert.throws(() => pinImages(written, HOLDFAST), /services\.web\.image: it is built by `holdfast deploy`/);
+  assert.throws(
+    () => pinImages(written, HOLDFAST),
+    /services\.web\.image: it is built, so run holdfast build/,
+  );
 });
 
 test('one error lists every image without a digest', () => {

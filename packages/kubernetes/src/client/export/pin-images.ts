@@ -86,7 +86,7 @@ function imageOwners(spec: AppSpec): Map<string, ImageOwner> {
 function pinBuilt(live: unknown, deployed: Deployed | undefined): Pin {
   return typeof live === 'string'
     ? pinNamed(live, undefined, deployed)
-    : { problem: 'it is built by `holdfast deploy`, so only a deployed App has its digest' };
+    : { problem: 'it is built, so run holdfast build --registry REGISTRY, and give export that flag too' };
 }
 
 function pinHoldfast(named: string | undefined, deployed: Deployed | undefined): Pin {

@@ -59,15 +59,20 @@ export function ownTag(platform: string): string {
   return `${version()}-${platform.replace('linux/', '')}`;
 }
 
-export function ownImages(tag: string, platform: string, env: Environment): DesiredImage[] {
+export function ownImages(
+  tag: string,
+  platform: string,
+  env: Environment,
+): [holdfast: DesiredImage, database: DesiredImage] {
   const isCheckout = existsSync(join(PACKAGE_FOLDER, 'scripts'));
   const dockerfile = isCheckout ? 'images/Containerfile' : 'dist/image/Containerfile';
   const args = defined({ BASE: env['HOLDFAST_BASE_IMAGE'], NODE: env['HOLDFAST_NODE_IMAGE'] });
-  return ['holdfast', 'holdfast-database'].map((name) => ({
+  const image = (name: string): DesiredImage => ({
     name,
     tag,
     withInput: (build) =>
       build(resolveBuild({ context: '.', dockerfile, target: name, args }, PACKAGE_FOLDER, platform)),
     services: [],
-  }));
+  });
+  return [image('holdfast'), image('holdfast-database')];
 }

@@ -17,7 +17,7 @@ export function isCloudToken(host: string, { username }: Login): boolean {
 /**
  * Returns why a push needs the user's consent, if it does. A registry's API does not tell a private repository from a missing one,
  * so consent is asked for each that the App does not use yet.
- * @param live the App's spec, if it exists
+ * @param live the App's spec, if it exists, or `unknown` for a command that reads no App and therefore asks each time
  */
 export function publicationRefusal(
   registry: Registry | undefined,
@@ -34,6 +34,6 @@ export function publicationRefusal(
   if (/^(public\.ecr\.aws|ttl\.sh)$/.test(registry.host))
     return `everything in ${registry.host} is public, so anyone could read the code in ${names}. To push it all the same, add --allow-public`;
   return /(^|\.)docker\.io$/.test(registry.host)
-    ? `Docker Hub creates a missing repository as public, so anyone could read the code. Create ${names} as private, unless you want that, and then add --allow-public once`
+    ? `Docker Hub creates a missing repository as public, so anyone could read the code. Create ${names} as private, unless you want that, and then add --allow-public${live === 'unknown' ? '' : ' once'}`
     : undefined;
 }
