@@ -6,6 +6,9 @@ import type { AppStatus } from '@holdfast/engine/status';
 import { failedCanaries, isMigrating, slowerStatements, tellOfLockWaits } from './database-causes.ts';
 import type { Progress } from './progress.ts';
 
+/** A poll is followed by a pause as long as itself, up to this many ms, so that it does not take a slow machine's CPU from the start. */
+const LONGEST_PAUSE = 2_000;
+
 export interface FollowSettings {
   readonly progress: Progress;
   readonly until: (status: AppStatus) => boolean;
@@ -28,10 +31,11 @@ export async function follow(
   const note = (text: string): void => progress.note(text);
   using _ = target && tellOfLockWaits(target, note, () => status !== undefined && isMigrating(status));
   while (!quit.aborted) {
+    const asked = performance.now();
     status = (await look()) ?? status;
     progress.show(status);
     if (status !== undefined && until(status)) break;
-    await sleep(pace, quit);
+    await sleep(Math.max(pace, Math.min(performance.now() - asked, LONGEST_PAUSE)), quit);
   }
   if (target !== undefined && status !== undefined && !quit.aborted)
     for (const service of failedCanaries(status)) (await slowerStatements(service, target)).forEach(note);

@@ -73,8 +73,10 @@ export class Progress {
     if (migrations.state !== 'running' || reason === undefined) return;
     if (refusedPods.some(({ part }) => part === 'migrations')) return;
     this.#migratingSince ??= Date.now();
-    if (Date.now() - this.#migratingSince < this.#remindAfter) return;
-    this.#remindAfter *= 2;
+    const elapsed = Date.now() - this.#migratingSince;
+    if (elapsed < this.#remindAfter) return;
+    // Reminders that were missed while the migrations were not running are not made up for.
+    while (this.#remindAfter <= elapsed) this.#remindAfter *= 2;
     this.note(`migrations: ${folded(reason)}`);
   }
 

@@ -24,7 +24,7 @@ function waitFor(holder: Pick<TopConnection, 'owner' | 'isInternal'> & { stateme
 test('a wait for a lock says whether to act', () => {
   assert.match(
     waitFor({ owner: 'backup', isInternal: true }),
-    /^A backup or clone waits for a running backup or clone \(connection 1\)\. You need not act/,
+    /^A backup or clone waits for another one \(connection 1\)\. You need not act/,
   );
   assert.match(
     waitFor({ owner: 'migrator', isInternal: false, statement: 'DROP TABLE t' }),

@@ -21,9 +21,13 @@ export function lockWaitsOf({ connections }: Top, flags: string): LockWait[] {
     const [holder, ...others] = holders.filter((one) => one.waitsFor === undefined && ageOf(one) >= 1_000);
     if (holder === undefined) return [];
     const more = others.length === 0 ? '' : `, and for ${counted(others.length, 'other')}`;
+    const isQueued = owner === 'backup' && holder.owner === 'backup' && holder.isInternal;
+    const cause = isQueued
+      ? `another one (connection ${holder.id})`
+      : holderText(holder, waitsFor?.lock ?? '');
     return {
       key: `${owner} ${holder.id}`,
-      text: `${waiter} waits for ${holderText(holder, waitsFor?.lock ?? '')}${more}. ${adviceOf(holder, flags)}`,
+      text: `${waiter} waits for ${cause}${more}. ${adviceOf(holder, flags)}`,
     };
   });
 }
