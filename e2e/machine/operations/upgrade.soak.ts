@@ -68,6 +68,8 @@ test('an application started by the previous release keeps running, and this ver
     doctor.code === 1 && doctor.stdout.includes(mismatch),
     'a controller stays when its successor could not start',
   );
+  assert.match(doctor.stdout, /! upgrade +the SQL proxy of 0\.5\.0 is running/);
+  assert.doesNotMatch(doctor.stdout, /moved/, 'the proxy has said that it moved no connection');
   await app.edit(' KEY: { file: missing.txt },', '');
 
   // Two at once, from shells that lack the variable that the file takes from them.
@@ -79,6 +81,7 @@ test('an application started by the previous release keeps running, and this ver
   before['sql-proxy'] = proxy;
   assert.deepEqual(app.pids(), before, 'the services, the router and the database were not restarted');
   assert.equal((await app.must('status')).stderr, '');
+  assert.doesNotMatch((await app.must('doctor')).stdout, /. upgrade /);
   for (const { calls, instance } of (await callAll(port, USERS)).values())
     assert.deepEqual([instance, calls], ['counter-1', 2]);
   assert.equal(await addEntry(app, 2), 2);
@@ -149,6 +152,10 @@ for (const [topology, servers] of [
       const { code, stderr } = await app.run(['up', '--detach']);
       assert.equal(code, 2, stderr);
       assert.ok(stderr.includes(refusal), stderr);
+      assert.match(
+        (await app.run(['doctor'])).stdout,
+        /✘ upgrade +a Holdfast before 0\.5\.0 started database/,
+      );
       assert.deepEqual(app.pids(), before);
     };
 
@@ -172,6 +179,7 @@ for (const [topology, servers] of [
       const isReady = state === 'ready' && members.every((member) => member.state === 'ready');
       return isReady && ids.every((id) => pids[id] !== undefined && pids[id] !== before[id]);
     });
+    assert.doesNotMatch((await app.run(['doctor'])).stdout, /✘ upgrade/);
     await app.must('up', '--detach');
     assert.equal(app.pids()['counter-1'], before['counter-1']);
     await app.must('down');

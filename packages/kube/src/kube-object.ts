@@ -102,6 +102,7 @@ export const RESOURCE_TYPES = {
     'SelfSubjectAccessReview',
     'selfsubjectaccessreviews',
   ),
+  SubjectAccessReview: ofCluster('authorization.k8s.io/v1', 'SubjectAccessReview', 'subjectaccessreviews'),
 } as const satisfies Record<string, ResourceType>;
 
 /**

@@ -75,7 +75,13 @@ async function runningPods(client: MetricsClient, selector: Selector): Promise<P
   return items.filter((pod) => pod.status?.phase === 'Running');
 }
 
-async function readPod(client: PodClient, { metadata }: Pod, port: number, path: string): Promise<string> {
+/** @throws OperationError unless the pod responds with success */
+export async function readPod(
+  client: PodClient,
+  { metadata }: Pod,
+  port: number,
+  path: string,
+): Promise<string> {
   const pod = { namespace: metadata.namespace ?? '', name: metadata.name };
   const signal = AbortSignal.timeout(SOURCE_TIMEOUT);
   const response = await fetchFromPod(client, { pod, port }, { method: 'GET', path, signal });

@@ -6,17 +6,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { messageOf, valueAt } from '@holdfast/base';
+import { messageOf } from '@holdfast/base';
 import type { KubeObject } from '@holdfast/kube';
 import { refuseOldPods } from '../../src/client/cluster-versions.ts';
 import { untilUpgradable } from '../../src/daemon/operator/upgrade-gate.ts';
-import type { RenderContext } from '../../src/platform/objects/application-objects.ts';
 import type { AppObject } from '../../src/platform/observe/kinds.ts';
 import { readUpgradeBlocker } from '../../src/platform/upgrade-blocker.ts';
 import { program } from '../charts/helm.ts';
-import type * as rendering from '../simulation/rendered.ts';
+import { imagesOf, podsOf, rendererOf } from '../released-objects.ts';
 import { eventually } from '@holdfast/router/testing/haproxy';
-import { BEFORE_PREVIOUS, checkOut, PREVIOUS } from '@holdfast/testing/released';
+import { BEFORE_PREVIOUS, PREVIOUS } from '@holdfast/testing/released';
 import { fakeApi, json, refuse, type FakeApi } from '@holdfast/kube/testing/fake-api';
 
 const CHART = join(import.meta.dirname, '../../../../charts/holdfast');
@@ -36,40 +35,6 @@ const WITH_EXTERNAL_DATABASE = {
   migrations: { image: 'migrations:1' },
 };
 const EVERY_RESTART = { web: 1, login: 1 };
-
-function imagesOf(version: string): RenderContext['images'] {
-  return { holdfast: `holdfast:${version}`, database: `holdfast-database:${version}`, pullPolicy: 'Always' };
-}
-
-type Render = (spec: object, live?: readonly KubeObject[], restarts?: Record<string, number>) => KubeObject[];
-
-/** Returns a function that renders an App's workloads as that release's controller would, or undefined in a shallow clone. */
-async function rendererOf(t: TestContext, commit: string, version: string): Promise<Render | undefined> {
-  const release = await checkOut(commit, ['src', 'test/simulation', 'package.json']);
-  if (release === undefined) return undefined;
-  t.after(() => release[Symbol.asyncDispose]());
-  const { rendered } = (await import(
-    join(release.folder, 'test/simulation/rendered.ts')
-  )) as typeof rendering;
-  const secret = (name: string): undefined =>
-    name === 'outside'
-      ? ({ metadata: { name }, data: { url: btoa('mysql://a:b@c/d') } } as never)
-      : undefined;
-  return (spec, live = [], restarts = {}) => {
-    const deployed: RenderContext['deployed'] = (service) =>
-      live.find(({ metadata }) => metadata.name === `shop-${service}`)?.metadata.annotations;
-    const objects = rendered(spec, { images: imagesOf(version), deployed, restarts, secret });
-    return objects.filter(({ kind }) => kind === 'Deployment' || kind === 'StatefulSet');
-  };
-}
-
-function podsOf(workloads: readonly KubeObject[]): KubeObject[] {
-  return workloads.map((workload) => {
-    const { metadata, spec } = valueAt(workload, 'spec', 'template') as { metadata: object; spec: object };
-    const name = `${workload.metadata.name}-0`;
-    return { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name, namespace: 'team' }, spec };
-  });
-}
 
 function appOf(spec: object, controllerVersion = '0.5.0'): AppObject {
   const metadata = { name: 'shop', namespace: 'team' };

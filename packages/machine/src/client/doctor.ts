@@ -6,6 +6,7 @@ import { hostAndPort } from '@holdfast/base/network';
 import { findProgram, PACKAGES, version, type Program } from '@holdfast/base/processes';
 import { listed } from '@holdfast/base/text';
 import { backupFindings, dotenvFinding, keyFindings, type Finding, type Target } from '@holdfast/client';
+import { upgradeFindings } from '@holdfast/client/upgrade';
 import { compareSeries, parseVersion, seriesOf, TESTED_SERIES } from '@holdfast/mariadb/installation';
 import type { App } from '@holdfast/spec';
 import { dotenvClashes, loadApp } from '@holdfast/spec/parse';
@@ -16,27 +17,21 @@ import { ROUTER } from '../platform/processes/process-record.ts';
 import { stateFolder, type StateFolder } from '../platform/state/state-folder.ts';
 import { ownRunningProcesses } from '../platform/processes/own-processes.ts';
 import { runningMismatch } from './running-version.ts';
+import { machineUpgradeFacts } from './upgrade-facts.ts';
+import { requireLinux } from '../platform/require-linux.ts';
 import { appArmorRemedy, CONFINED } from '../platform/database/apparmor.ts';
 
 /** How long a program may take to print its version, in ms. */
 const VERSION_TIMEOUT = 10_000;
 
 export async function machineFindings(target: Target): Promise<Finding[]> {
+  requireLinux();
   return [nodeFinding(), ...(await Promise.all(programFindings(target))), ...(await appFindings(target))];
 }
 
-/** The oldest Node that runs the package. For a checkout, `bin/holdfast.js` has switched to a newer one by now. */
-const OLDEST_NODE = 20;
-
+/** The program does not start with a Node that is too old. */
 function nodeFinding(): Finding {
-  const { node } = process.versions;
-  const ok = Number(node.split('.')[0]) >= OLDEST_NODE;
-  return {
-    check: 'node',
-    ok,
-    found: node,
-    ...(ok ? {} : { remedy: `install Node ${OLDEST_NODE} or newer` }),
-  };
+  return { check: 'node', ok: true, found: process.versions.node };
 }
 
 function programFindings(target: Target): Promise<Finding>[] {
@@ -93,6 +88,7 @@ async function appFindings(target: Target): Promise<Finding[]> {
       ...backupFindings(app),
       ...keyFindings(app, await isKeyExported(state)),
       ...clashes,
+      ...upgradeFindings(await machineUpgradeFacts({ app, file, folder, state, shell: target.env })),
     ];
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

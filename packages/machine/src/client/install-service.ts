@@ -49,10 +49,14 @@ export async function serviceUnit(target: Target, isUserUnit: boolean): Promise<
     shell: target.env,
     takenCode: EXIT_TAKEN,
   });
-  const { XDG_CONFIG_HOME: config = '' } = target.env;
+  return { name: unitName(app.name), text, path: unitPath(app.name, target.env, isUserUnit), setup };
+}
+
+/** Returns where systemd looks for an application's unit. */
+export function unitPath(app: string, env: Target['env'], isUserUnit: boolean): string {
+  const { XDG_CONFIG_HOME: config = '' } = env;
   const userUnits = join(config.startsWith('/') ? config : join(homedir(), '.config'), 'systemd', 'user');
-  const name = unitName(app.name);
-  return { name, text, path: join(isUserUnit ? userUnits : SYSTEM_UNITS, name), setup };
+  return join(isUserUnit ? userUnits : SYSTEM_UNITS, unitName(app));
 }
 
 /** @throws UserError if the application could not start at boot, or the name belongs to another unit */

@@ -7,4 +7,6 @@ export interface CheckInput {
   readonly namespace: string;
   /** The application to be deployed, if there is a file. */
   readonly app: App | undefined;
+  /** The flags that select the cluster in a recommended command, with a leading space. */
+  readonly flags?: string;
 }

@@ -4,6 +4,7 @@ import { OperationError, UserError, valueAt } from '@holdfast/base';
 import { PACKAGE_FOLDER } from '@holdfast/base/processes';
 import { shellWord } from '@holdfast/base/text';
 import type { Finding } from '@holdfast/client';
+import { upgradeFindings } from '@holdfast/client/upgrade';
 import { compareVersions } from '@holdfast/engine/status';
 import { clusterMismatch, describeVersions } from '../../platform/cluster-mismatch.ts';
 import { isForbidden, KubeUnreachable, parseObject, RESOURCE_TYPES, type KubeObject } from '@holdfast/kube';
@@ -23,9 +24,10 @@ import { checkMetrics, checkPermissions, checkPods, checkStorage } from './appli
 import type { CheckInput } from './check.ts';
 import { balancerFinding } from './balancer-check.ts';
 import { checkPolicies } from './policy-check.ts';
+import { clusterUpgradeFacts } from './upgrade-facts.ts';
 import { checkVolumes } from './volume-checks.ts';
 
-type Check = (input: CheckInput) => Promise<Finding | undefined>;
+type Check<Result = Finding | Finding[] | undefined> = (input: CheckInput) => Promise<Result>;
 
 /** The oldest Kubernetes with all features that Holdfast uses: sidecar containers and the preStop sleep action. */
 const OLDEST_MINOR = 30;
@@ -42,7 +44,7 @@ export async function checkCluster(input: CheckInput): Promise<Finding[]> {
   const found = await Promise.all(
     Object.entries(CHECKS).map(async ([name, check]) => attempt(name, check, input)),
   );
-  return [server, ...found.filter((finding) => finding !== undefined)];
+  return [server, ...found.flatMap((findings) => findings ?? [])];
 }
 
 /**
@@ -79,10 +81,15 @@ const CHECKS: Readonly<Record<string, Check>> = {
   pods: checkPods,
   placement: checkPlacement,
   'controller placement': checkControllerPlacement,
+  upgrade: checkUpgrade,
 };
 
 /** A check that the user lacks permission for does not fail. */
-async function attempt(name: string, check: Check, input: CheckInput): Promise<Finding | undefined> {
+async function attempt<Result>(
+  name: string,
+  check: Check<Result>,
+  input: CheckInput,
+): Promise<Result | Finding> {
   try {
     return await check(input);
   } catch (error) {
@@ -154,6 +161,10 @@ async function checkVersions({ client, namespace, app }: CheckInput): Promise<Fi
   const blocker = isUpgrade ? await visibleUpgradeBlocker(client) : undefined;
   const remedy = blocker === undefined ? mismatch.remedy : `${blocker}\nThen ${mismatch.remedy}`;
   return { check: 'versions', ok: false, found: mismatch.found, remedy };
+}
+
+async function checkUpgrade({ app, flags = '', ...cluster }: CheckInput): Promise<Finding[]> {
+  return app === undefined ? [] : upgradeFindings(await clusterUpgradeFacts(cluster, app, flags));
 }
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';

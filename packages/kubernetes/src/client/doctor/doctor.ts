@@ -22,7 +22,7 @@ export async function clusterFindings(target: Target): Promise<Finding[]> {
   const { client, namespace } = await connectCluster(target);
   const { app, finding, clashes = [] } = await fileFinding(target);
   return [
-    ...(await checkCluster({ client, namespace, app })),
+    ...(await checkCluster({ client, namespace, app, flags: targetFlags(target) })),
     finding,
     ...(app === undefined
       ? []

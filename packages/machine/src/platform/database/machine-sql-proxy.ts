@@ -8,7 +8,7 @@ import { ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/proces
 import { ResolvedAppOutdated } from '@holdfast/engine/platform';
 import { logFile } from '../instances/machine-instances.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
-import { SQL_PROXY } from '../processes/process-record.ts';
+import { SQL_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { HOST } from './member-processes.ts';
 import {
@@ -36,6 +36,10 @@ const POLL = 10;
 /** Raise this when a running proxy has a fault that is worse than closing its connections once. An upgrade then replaces it. */
 const GENERATION = '2-';
 
+export function isOfOlderGeneration(proxy: ProcessRecord | undefined): boolean {
+  return proxy?.template?.startsWith(GENERATION) === false;
+}
+
 export class MachineSqlProxy {
   readonly #deps: SupervisorDependencies;
   readonly #signal: AbortSignal;
@@ -55,11 +59,7 @@ export class MachineSqlProxy {
   isDown(resolved: ResolvedSqlProxy): boolean {
     const { table } = this.#deps;
     const isServing = table.isRunning(SQL_PROXY) && table.get(SQL_PROXY)?.readyAt !== undefined;
-    return this.#isNeeded(resolved) && (!isServing || this.#isOfOlderGeneration());
-  }
-
-  #isOfOlderGeneration(): boolean {
-    return this.#deps.table.get(SQL_PROXY)?.template?.startsWith(GENERATION) === false;
+    return this.#isNeeded(resolved) && (!isServing || isOfOlderGeneration(table.get(SQL_PROXY)));
   }
 
   isDue(resolved: ResolvedSqlProxy): boolean {
@@ -76,7 +76,7 @@ export class MachineSqlProxy {
 
   async #apply(resolved: ResolvedSqlProxy): Promise<void> {
     const { table, state } = this.#deps;
-    if (this.#isOfOlderGeneration()) await this.whileDrained(() => this.stop(this.#signal));
+    if (isOfOlderGeneration(table.get(SQL_PROXY))) await this.whileDrained(() => this.stop(this.#signal));
     if (!table.isRunning(SQL_PROXY)) await this.#start(resolved);
     const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(START_TIMEOUT)]);
     const control = sqlProxyControl(state, limit);

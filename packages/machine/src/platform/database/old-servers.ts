@@ -9,17 +9,20 @@ import { isDatabaseServer, type ProcessRecord } from '../processes/process-recor
 import type { StateFolder } from '../state/state-folder.ts';
 import { agentFolder } from './member-processes.ts';
 
-/**
- * Members are restarted one at a time after `up` has returned, so a recent controller can still have old ones.
- * @throws UserError with the command to run
- */
-export async function refuseOldServers(state: StateFolder): Promise<void> {
+/** Members are restarted one at a time after `up` has returned, so a recent controller can still have old ones. */
+export async function oldServers(state: StateFolder): Promise<string[]> {
   const old: string[] = [];
   for (const { record } of await ownRunningProcesses(state))
     if (isDatabaseServer(record.id) && (await isOld(state, record))) old.push(record.id);
+  return old.toSorted();
+}
+
+/** @throws UserError with the command to run */
+export async function refuseOldServers(state: StateFolder): Promise<void> {
+  const old = await oldServers(state);
   if (old.length === 0) return;
   throw new UserError(
-    `nothing was changed, because a Holdfast before ${OLDEST_RUNNING} started these database servers: ${old.toSorted().join(', ')}. ` +
+    `nothing was changed, because a Holdfast before ${OLDEST_RUNNING} started these database servers: ${old.join(', ')}. ` +
       `Run holdfast up with Holdfast ${OLDEST_RUNNING}, and wait until holdfast status lists no server that is due for a restart.`,
   );
 }

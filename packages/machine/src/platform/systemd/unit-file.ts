@@ -40,6 +40,11 @@ export function unitHeader(file: string): string {
   return `# Written by holdfast install-service for ${JSON.stringify(file)}.`;
 }
 
+/** Returns the program that a unit of `unitFile` starts. */
+export function programOf(unit: string): string | undefined {
+  return /^ExecStart=:"([^"]+)"/m.exec(unit)?.[1]?.replaceAll('%%', '%');
+}
+
 /** @throws UserError for a path that systemd cannot use */
 export function unitFile({ app, file, command, user, shell, takenCode }: UnitInput): string {
   const [program = ''] = command;

@@ -1,0 +1,2 @@
+/** The upgrade steps that `doctor` names. */
+export { upgradeFindings, type OldProxy, type UpgradeFacts } from '../src/upgrade-steps.ts';
