@@ -84,8 +84,17 @@ test('the file name of each page matches its title', () => {
   );
 });
 
-test('each version in the changelog starts with "Action required"', () => {
-  const [, ...versions] = read('CHANGELOG.md').split(/^## /m);
+test('each version in the changelog since 0.5.0 has its sections in order, with security and data first', () => {
+  const order = ['Security and data', 'Everybody', 'Machines', 'Clusters'];
+  const [recent = ''] = read('CHANGELOG.md').split(/^## 0\.4\.0$/m);
+  const [, ...versions] = recent.split(/^## /m);
   assert.ok(versions.length > 0);
-  for (const version of versions) assert.match(version, /^.+\n\n### Action required\n/);
+  for (const version of versions) {
+    const sections: readonly string[] = version.match(/(?<=^### ).+/gm) ?? [];
+    assert.match(version, /^.+\n\n### /);
+    assert.deepEqual(
+      sections,
+      order.filter((section) => sections.includes(section)),
+    );
+  }
 });
