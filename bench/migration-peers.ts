@@ -3,7 +3,7 @@
  * Maven and a JDK.
  */
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -43,8 +43,15 @@ export async function makeMigrationPeers(
     const classes = `${folder}:${join(packages, '*')}`;
     return (jdbcUrl, user) => ['java', '-cp', classes, program, jdbcUrl, user, from];
   };
+  const declared = await readFile(pom, 'utf8');
+  const versionOf = (name: string): string =>
+    new RegExp(`${name}-core.*<version>(.+)</version>`).exec(declared)?.[1] ?? '';
   return [
-    { name: 'flyway', title: 'Flyway 11.8', command: java('MigrateByFlyway', files) },
-    { name: 'liquibase', title: 'Liquibase 5.0', command: java('MigrateByLiquibase', folder) },
+    { name: 'flyway', title: `Flyway ${versionOf('flyway')}`, command: java('MigrateByFlyway', files) },
+    {
+      name: 'liquibase',
+      title: `Liquibase ${versionOf('liquibase')}`,
+      command: java('MigrateByLiquibase', folder),
+    },
   ];
 }

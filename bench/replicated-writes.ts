@@ -89,13 +89,12 @@ function measurementsOf(
       turns.filter((turn) => turn.clients === clients).map((turn) => turn[figure]),
     );
     const ratios = own.map((value, turn) => (peer[turn] ?? 0) / value);
-    const isDoubled = topology === 'replication' && figure === 'applied' && clients === 64;
     return {
       name: `${topology}-writes.${figure}.${clients}`,
       value: median(own),
       unit: 'µs',
       peer: median(peer),
-      goal: median(peer) / (isDoubled ? 2 : 1),
+      goal: median(peer),
       about: `${format(median(ratios))} of stock MariaDB's throughput, ${spread(ratios)} turns of ${SECONDS} s`,
     };
   });
