@@ -160,7 +160,7 @@ export function githubActions(resources: AsyncDisposableStack): void {
 
   it('exports no image of an earlier source', async () => {
     await writeFile(join(user.folder, 'shop/server.cjs'), server('third'));
-    await shell(`echo ${PASSWORD} | docker login ${user.host} --username ${USER} --password-stdin`);
+    await shell(`echo ${PASSWORD} | docker login --username ${USER} --password-stdin ${user.host}`);
     const output = await shell('holdfast export deploy/shop --environment production || echo "exit $?"');
     assert.match(
       output,
