@@ -4,6 +4,7 @@
  */
 import { join, relative } from 'node:path';
 import { OperationError, shortDigest, sleep } from '@holdfast/base';
+import { processLimit } from '@holdfast/base/liveness';
 import { ownCompiledCode, ownProgram, SMALL_MALLOC } from '@holdfast/base/processes';
 import { ResolvedAppOutdated } from '@holdfast/engine/platform';
 import { logFile } from '../instances/machine-instances.ts';
@@ -78,7 +79,8 @@ export class MachineSqlProxy {
     const { table, state } = this.#deps;
     if (isOfOlderGeneration(table.get(SQL_PROXY))) await this.whileDrained(() => this.stop(this.#signal));
     if (!table.isRunning(SQL_PROXY)) await this.#start(resolved);
-    const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(START_TIMEOUT)]);
+    using stuck = processLimit(START_TIMEOUT, () => table.get(SQL_PROXY)?.identity?.pid);
+    const limit = AbortSignal.any([this.#signal, stuck.signal]);
     const control = sqlProxyControl(state, limit);
     while (
       !(await control.retarget(resolved.target).then(
