@@ -17,3 +17,6 @@ export function fixture(name: string): string {
     ? join(repository, 'packages', `${name}.ts`)
     : join(compiled, 'packages', `${name}.js`);
 }
+
+/** With these variables, `holdfast` runs as if on macOS. It then writes `needs Linux` to stderr if it uses what macOS lacks. */
+export const AS_MACOS = { NODE_OPTIONS: `--import=${new URL('as-macos.ts', import.meta.url).href}` } as const;
