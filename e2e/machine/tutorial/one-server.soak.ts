@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { chmod, copyFile, mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { S3Server } from '@holdfast/backup/testing/s3-server';
 import { WebhookReceiver } from '@holdfast/engine/testing/webhook-receiver';
 import { freePort } from '@holdfast/testing/free-port';
+import { repository } from '../../../test/cluster/run-script.ts';
 import { installPackage, runProgram, succeeded } from '../../kubernetes/support/new-user.ts';
 import { startPebble } from '../support/pebble.ts';
 import { boot } from '../support/systemd-container.ts';
@@ -33,8 +34,11 @@ async function makeRepository(folder: string): Promise<(script: string) => Promi
   await writeFile(join(folder, 'package.json'), '{}');
   await installPackage(folder);
   await shell(firstStepOffline());
-  // The link to the driver must work from any folder.
-  await shell(`sed -i -E 's#(\\.\\./)+#../../../#' package.json package-lock.json`);
+  // npm has saved the driver's path relative to this folder.
+  const paths = [folder, `/home/${USER}/app`].map((from) =>
+    relative(from, `${repository}/node_modules/mysql2`),
+  );
+  await shell(`sed -i 's#${paths.join('#')}#' package.json package-lock.json`);
   await shell('echo node_modules > .gitignore; git init -q -b main; git add -A; git commit -qm first');
   return shell;
 }

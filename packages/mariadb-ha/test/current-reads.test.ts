@@ -229,6 +229,11 @@ async function findsStaleRead(isGalera: boolean, isMultiPrimary = false): Promis
     env: { HOLDFAST_STALE_READS: 'on' },
   });
   await start(database);
+  // With several writers, the servers also wait by themselves.
+  for (const { id } of isMultiPrimary ? database.members : []) {
+    const admin = await connected(database, id, 'holdfast');
+    await admin.query('SET GLOBAL wsrep_sync_wait = 0').finally(() => admin.destroy());
+  }
   using proxy = await SqlProxyAddress.open(database);
   await using readers = new RegisterReaders(proxy.url, [proxy.readUrl]);
   await until('a read is stale', () => readers.counts.stale > 0);
@@ -304,6 +309,7 @@ soak(
       await database.complete();
       for (let done = 0; done < READS_PER_STEP; done += BATCH) await readers.goOn(BATCH);
       t.diagnostic(`${name}: ${JSON.stringify({ ...readers.counts, spread: second.spread + third.spread })}`);
+      for (const error of readers.errors.splice(0)) t.diagnostic(`  ${error}`);
       assert.deepEqual([readers.counts.stale, readers.counts.backward], [0, 0], name);
     }
   },

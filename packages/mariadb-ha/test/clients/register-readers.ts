@@ -19,6 +19,8 @@ const PAUSE = 20;
 
 export class RegisterReaders implements AsyncDisposable {
   readonly counts = { reads: 0, onReplicas: 0, stale: 0, backward: 0, failed: 0 };
+  /** The messages of the reads that have failed. */
+  readonly errors: string[] = [];
   readonly #pools: Pool[] = [];
   readonly #running: Promise<void>[];
   #acknowledged = 0;
@@ -79,8 +81,9 @@ export class RegisterReaders implements AsyncDisposable {
         if (n < least) counts.stale += 1;
         if (n < seen) counts.backward += 1;
         seen = n;
-      } catch {
+      } catch (error) {
         counts.failed += 1;
+        this.errors.push(String(error));
         await delay(PAUSE);
       }
   }
