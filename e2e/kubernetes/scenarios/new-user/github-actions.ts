@@ -158,9 +158,16 @@ export function githubActions(resources: AsyncDisposableStack): void {
     assert.equal(await shell('git ls-remote origin main'), head);
   });
 
+  it('warns of a chart in the build context', async () => {
+    await shell(`echo ${PASSWORD} | docker login --username ${USER} --password-stdin ${user.host}`);
+    const output = await shell(
+      `HOLDFAST_PLATFORM=${PLATFORM} holdfast export chart --environment production --no-cluster`,
+    );
+    assert.match(output, /warning: chart is part of a build context/);
+  });
+
   it('exports no image of an earlier source', async () => {
     await writeFile(join(user.folder, 'shop/server.cjs'), server('third'));
-    await shell(`echo ${PASSWORD} | docker login --username ${USER} --password-stdin ${user.host}`);
     const output = await shell('holdfast export deploy/shop --environment production || echo "exit $?"');
     assert.match(
       output,
