@@ -10,6 +10,8 @@ import os from 'node:os';
 
 const LINUX_PATH = /^\/(proc|sys)(\/|$)|^\0/;
 const LINUX_PROGRAM = /(^|\/)(flock|setpriv|setsid|getent|prlimit|systemctl|apt-get)$/;
+/** A time limit looks at threads only when a program is slow, and is a plain timeout without them. */
+const OPTIONAL = /^\/proc\/\d+\/task/;
 
 type Call = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -23,7 +25,7 @@ function forbid(owner: object, names: readonly string[], pattern: RegExp): void 
       apply(call, self, args: unknown[]) {
         const [first] = args;
         if (typeof first !== 'string' || !pattern.test(first)) return Reflect.apply(call, self, args);
-        process.stderr.write(`needs Linux: ${name} ${first}\n`);
+        if (!OPTIONAL.test(first)) process.stderr.write(`needs Linux: ${name} ${first}\n`);
         const error = Object.assign(new Error(`ENOENT: ${first}`), { code: 'ENOENT' });
         if (owner === fs.promises) return Promise.reject(error);
         throw error;
