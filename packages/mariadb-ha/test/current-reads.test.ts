@@ -225,7 +225,8 @@ test('a session that has read an unacknowledged write on a replica waits for it 
 
 async function findsStaleRead(isGalera: boolean, isMultiPrimary = false): Promise<void> {
   await using database = await ReplicatedDatabase.create(isGalera ? 3 : 2, {
-    ...(isGalera && { isGalera, isMultiPrimary }),
+    ...(isGalera && { isGalera }),
+    ...(isMultiPrimary && { isMultiPrimary }),
     env: { HOLDFAST_STALE_READS: 'on' },
   });
   await start(database);

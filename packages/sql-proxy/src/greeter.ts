@@ -17,13 +17,23 @@ export interface Welcome {
   readonly isLate?: boolean;
 }
 
+/** A greeting has the server's defaults, such as `autocommit`, which drivers rely on. So it is repeated for only this many ms. */
+const GREETING_AGE = 1_000;
+
+interface KnownGreeting {
+  readonly greeting: Greeting;
+  /** The update under which it came. */
+  readonly revision: string;
+  readonly until: number;
+}
+
 export class Greeter {
   readonly #host: SessionHost;
   /** For each client that waits, what to do after a change. */
   readonly #attempts = new Set<() => void>();
   #last: Greeting | undefined;
-  /** Each server's last greeting, with the update under which it came. */
-  readonly #known = new WeakMap<Route, { readonly greeting: Greeting; readonly revision: string }>();
+  /** Each server's last greeting. */
+  #known = new WeakMap<Route, KnownGreeting>();
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -32,6 +42,11 @@ export class Greeter {
   /** Called when the routes may have changed, and while clients wait. */
   reconsider(): void {
     for (const attempt of this.#attempts) attempt();
+  }
+
+  /** Called when the servers' defaults may have changed. */
+  forget(): void {
+    this.#known = new WeakMap();
   }
 
   /** @throws ServerError that the client is to get */
@@ -55,7 +70,8 @@ export class Greeter {
       next.greeting.then(
         (greeting) => {
           this.#last = greeting;
-          this.#known.set(next.route, { greeting, revision: revisionOf(next.route) });
+          const until = this.#host.clock() + GREETING_AGE;
+          this.#known.set(next.route, { greeting, revision: revisionOf(next.route), until });
           resolve({ greeting, server: next });
         },
         (error: unknown) => {
@@ -82,10 +98,11 @@ export class Greeter {
    * the proxy's own, so a late `KILL` with that id cannot hit the connection's next client.
    */
   #withoutConnection(role: Role): Welcome | undefined {
-    const { spares, routes } = this.#host;
+    const { spares, routes, clock } = this.#host;
     const route = spares.isInDemand ? routes.choose(role) : undefined;
     const known = route && this.#known.get(route);
-    if (route === undefined || known?.revision !== revisionOf(route)) return undefined;
+    if (route === undefined || known?.revision !== revisionOf(route) || clock() >= known.until)
+      return undefined;
     return { greeting: { ...known.greeting, scramble: newScramble() }, server: undefined };
   }
 

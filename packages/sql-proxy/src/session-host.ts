@@ -93,6 +93,8 @@ export interface SessionHost {
     running: Pick<RunningCommand, 'command' | 'startedAt'>,
     hasSucceeded: boolean,
   ): void;
+  /** A client may have changed the server's defaults. */
+  onGlobalsSet(): void;
   /** A client is about to see the ids of all connections. */
   onIdsShown(): void;
   /** A session has left its server, which a drain may have waited for. */

@@ -38,7 +38,7 @@ import { forClient, LOGGING_IN, nextPhase, type Phase, type SessionEvent } from 
 import { ReadSpreader } from './spreading/read-spreader.ts';
 import type { PreparedStatement } from './state/prepared-statement.ts';
 import { SessionState } from './state/session-state.ts';
-import { idsShownBy } from './state/statement-traits.ts';
+import { idsShownBy, setsGlobals } from './state/statement-traits.ts';
 import { isWrite } from './write-queue.ts';
 
 export interface SessionStart {
@@ -604,7 +604,9 @@ export class Session implements SessionView, CommandOwner {
     if (link === undefined || this.client.input.isStreaming) return this.close();
     this.#on({ kind: 'ended' });
     if (this.#isReadingAhead) this.noteReadAhead();
-    const last = running.command.traits?.statements.at(-1);
+    const { traits } = running.command;
+    if (traits !== undefined && setsGlobals(traits)) this.#host.onGlobalsSet();
+    const last = traits?.statements.at(-1);
     if (last !== undefined) this.#hasJustBegun = last.kind === 'begin';
     this.#host.writes.leave(this);
     this.#host.record(this, running, !running.hasFailed);

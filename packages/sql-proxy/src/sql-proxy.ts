@@ -352,6 +352,11 @@ export class SqlProxy implements SessionHost {
       this.recorder?.record(session, command, startedAt, !hasSucceeded);
   }
 
+  onGlobalsSet(): void {
+    this.#greeter.forget();
+    this.spares.closeAll();
+  }
+
   onIdsShown(): void {
     for (const { server } of this.#sessions.values()) if (server !== undefined) server.isIdKnown = true;
     this.spares.closeAll();

@@ -1,9 +1,13 @@
 /** A client that gets the connection of another cannot tell that from a new one. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { after, before, beforeEach, test } from 'node:test';
 import { testAccounts } from '@holdfast/mariadb-ha/testing/mariadb';
 import { until } from '@holdfast/testing/command';
 import { inSoak } from '@holdfast/testing/soak';
+import { parseGreeting } from '../src/protocol/handshake.ts';
+import { HEADER, STATUS } from '../src/protocol/packets.ts';
 import { ServerConnection } from '../src/server-connection.ts';
 import { Differential } from './differential.ts';
 import { followingScripts } from './habits.ts';
@@ -163,4 +167,20 @@ test('a statement that does not end is cut off after its client has disconnected
     proxied.skipped += 100;
     return session.phase === 'closed';
   });
+});
+
+test("while clients come and go, the greeting follows the server's defaults within a second", async (t) => {
+  const greetsWithAutocommit = async (): Promise<boolean> => {
+    const socket = connect(proxied.port, '127.0.0.1');
+    const [bytes] = await once(socket, 'data');
+    socket.destroy();
+    return (parseGreeting(bytes.subarray(HEADER)).status & STATUS.autocommit) !== 0;
+  };
+  await proxied.churn();
+  assert.equal(await greetsWithAutocommit(), true);
+  t.after(() => proxied.admin.query('SET GLOBAL autocommit = 1'));
+  await proxied.admin.query('SET GLOBAL autocommit = 0');
+  proxied.skipped += 1_000;
+  assert.ok(proxied.proxy.spares.isInDemand);
+  assert.equal(await greetsWithAutocommit(), false);
 });

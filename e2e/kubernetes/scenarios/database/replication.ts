@@ -139,7 +139,9 @@ export function replication(resources: AsyncDisposableStack): void {
     const reports = createInterface(checker.stdout)[Symbol.asyncIterator]();
     const goOn = async (): Promise<void> => {
       checker.stdin.write('\n');
-      const { stale, backward, failed } = JSON.parse((await reports.next()).value);
+      const { stale, backward, failed } = JSON.parse(
+        (await reports.next()).value ?? assert.fail('it has ended'),
+      );
       assert.deepEqual({ stale, backward, failed }, { stale: 0, backward: 0, failed: 0 });
     };
     await goOn();

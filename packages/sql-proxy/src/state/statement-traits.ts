@@ -55,6 +55,11 @@ export function idsShownBy({ statements }: Traits): 'own' | 'all' | undefined {
   return shows(/\b(?:connection_id|pseudo_thread_id)\b/) ? 'own' : undefined;
 }
 
+/** Returns whether it may change what a new connection gets. */
+export function setsGlobals({ statements }: Traits): boolean {
+  return statements.some(({ piece }) => /^set\b.*\bglobal\b/.test(piece?.code ?? ''));
+}
+
 const KINDS: readonly (readonly [RegExp, StatementKind])[] = [
   [/^[ (]*(?:select|with|values)\b/, 'select'],
   [/^(?:insert|replace|load)\b/, 'insert'],
