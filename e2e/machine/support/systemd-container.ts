@@ -30,7 +30,7 @@ async function ownCgroups(name: string): Promise<string[]> {
 export async function boot(folder: string): Promise<Container> {
   const packages = await cachedProgram('nspawn');
   const kept = ['etc', 'home'];
-  for (const name of kept) await mkdir(join(folder, name), { recursive: true });
+  for (const name of ['etc/systemd/system', 'home']) await mkdir(join(folder, name), { recursive: true });
   const binds = [
     `--bind=${folder}`,
     `--bind-ro=${repository}`,
