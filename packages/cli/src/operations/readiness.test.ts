@@ -27,3 +27,14 @@ test('a rolled-back release is a final failure, although everything active is re
   assert.ok(isDecided({ ...HEALTHY, state: 'failing', problem: 'web is not ready' }));
   assert.ok(!isDecided({ ...HEALTHY, state: 'changing' }));
 });
+
+test('a failed pull ends the wait only if no instance of that version has the image or may get it', () => {
+  const denied = { state: 'starting', failed: true, problem: 'web: ErrImagePull: 401 Unauthorized' };
+  const isOver = (...instances: Parameters<typeof service>[1][]): boolean =>
+    isDecided({ ...HEALTHY, state: 'failing', services: [service('web', ...instances)] });
+  assert.equal(isOver(denied, {}), false);
+  assert.equal(isOver(denied, { state: 'starting' }), false);
+  assert.equal(isOver(denied, denied), true);
+  assert.equal(isOver(denied, { outdated: true }), true);
+  assert.equal(isOver({ ...denied, problem: 'web: CrashLoopBackOff: exit code 1' }, {}), true);
+});

@@ -108,12 +108,24 @@ function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadin
   };
 }
 
+const FAILED_PULL = /^\S+: (ErrImagePull|ImagePullBackOff)\b/;
+
 function isAborted({ rollout }: ServiceStatus): boolean {
   return rollout?.state === 'aborted';
 }
 
+/**
+ * A kubelet that is late with a pull secret fails one pull, and tries again. So a pull counts only once no instance of that version is
+ * left that has the image or may get it. A node that can never pull still ends the release, at the controller's deadline.
+ */
 function hasFailedInstance({ instances }: ServiceStatus): boolean {
-  return instances.some(({ failed, state }) => failed && state !== 'ready');
+  const mayPull = instances.some(
+    ({ failed, outdated, state }) => !failed && outdated !== true && ['starting', 'ready'].includes(state),
+  );
+  return instances.some(
+    ({ failed, state, problem = '' }) =>
+      failed && state !== 'ready' && !(mayPull && FAILED_PULL.test(problem)),
+  );
 }
 
 /** After a rollback, the instances that leave are not what has failed. */
