@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 359e24df90b72781.
+# Written by scripts/controller-manifests.ts from the chart 47dbd734b987d335.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -10,9 +10,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 spec:
   # This also applies with one replica, so that a node drain is never blocked.
   maxUnavailable: 1
@@ -33,9 +33,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 automountServiceAccountToken: false
 ---
 # Source: holdfast/templates/aggregated-roles.yaml
@@ -47,9 +47,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [holdfast.dev]
@@ -65,9 +65,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
 rules:
@@ -85,9 +85,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 rules:
   - apiGroups: ['']
     resources: [nodes]
@@ -182,9 +182,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -205,9 +205,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -223,9 +223,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -246,9 +246,9 @@ metadata:
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/instance: holdfast
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: '0.5.0'
+    app.kubernetes.io/version: '0.6.0'
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: holdfast-0.5.0
+    helm.sh/chart: holdfast-0.6.0
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -262,9 +262,9 @@ spec:
         app.kubernetes.io/name: holdfast
         app.kubernetes.io/instance: holdfast
         app.kubernetes.io/component: controller
-        app.kubernetes.io/version: '0.5.0'
+        app.kubernetes.io/version: '0.6.0'
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: holdfast-0.5.0
+        helm.sh/chart: holdfast-0.6.0
     spec:
       serviceAccountName: holdfast
       automountServiceAccountToken: true
@@ -277,14 +277,14 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: controller
-          image: 'localhost/holdfast:0.5.0'
+          image: 'localhost/holdfast:0.6.0'
           imagePullPolicy: IfNotPresent
           args: [controller, --cluster]
           env:
             - name: HOLDFAST_IMAGE
-              value: 'localhost/holdfast:0.5.0'
+              value: 'localhost/holdfast:0.6.0'
             - name: HOLDFAST_DATABASE_IMAGE
-              value: 'localhost/holdfast-database:0.5.0'
+              value: 'localhost/holdfast-database:0.6.0'
             - name: HOLDFAST_IMAGE_PULL_POLICY
               value: IfNotPresent
             - name: HOLDFAST_NAMESPACE

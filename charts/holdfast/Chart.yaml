@@ -2,8 +2,8 @@ apiVersion: v2
 name: holdfast
 description: An operator for web applications with sticky sessions, rolling releases, MariaDB failover and migrations.
 type: application
-version: 0.5.0
-appVersion: '0.5.0'
+version: 0.6.0
+appVersion: '0.6.0'
 kubeVersion: '>=1.30.0-0'
 keywords: [stateful, sessions, migrations, mariadb, haproxy, controller]
 annotations:

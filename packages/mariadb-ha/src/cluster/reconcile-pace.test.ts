@@ -78,7 +78,7 @@ test('writes that advance lengthen the pause, and a stall restores the full pace
   }
   assert.deepEqual(
     timer.mock.calls.map((call) => call.arguments[1]),
-    [5, 5],
+    [5, 5, 1, 1],
   );
   assert.deepEqual([pace.isResting, world.watches], [false, 1]);
 });
