@@ -38,7 +38,7 @@ import { forClient, LOGGING_IN, nextPhase, type Phase, type SessionEvent } from 
 import { ReadSpreader } from './spreading/read-spreader.ts';
 import type { PreparedStatement } from './state/prepared-statement.ts';
 import { SessionState } from './state/session-state.ts';
-import { idsShownBy, setsGlobals } from './state/statement-traits.ts';
+import { idsShownBy, isDml, setsGlobals } from './state/statement-traits.ts';
 import { isWrite } from './write-queue.ts';
 
 export interface SessionStart {
@@ -309,7 +309,7 @@ export class Session implements SessionView, CommandOwner {
   /** Passes on a long command or a file, as fast as the server takes it. */
   #whileRunning(running: RunningCommand): void {
     const { input } = this.client;
-    if (!input.isStreaming) return this.#lingerIfAbandoned();
+    if (!input.isStreaming) return this.#lingerIfAbandoned(running.command);
     while (input.isStreaming && this.server?.isBackedUp === false) {
       const piece = input.nextPiece();
       if (piece === undefined) return this.#closeIfEnded();
@@ -338,13 +338,14 @@ export class Session implements SessionView, CommandOwner {
 
   /**
    * Clients that give up and reconnect would keep an overloaded server busy with logins. So while clients come and go, a command whose client
-   * has disconnected gets a moment to end, which leaves a spare connection.
+   * has disconnected gets a moment to end, which leaves a spare connection. A schema change does not, because it must not run after its client.
    */
-  #lingerIfAbandoned(): void {
+  #lingerIfAbandoned({ traits }: ClientCommand): void {
     const { spares, clock } = this.#host;
     if (!this.client.hasEnded || this.client.input.size > 0) return;
     this.#abandonedAt ??= clock();
-    if (spares.isInDemand && clock() - this.#abandonedAt < LINGER) return;
+    const isPlain = traits?.statements.every((one) => isDml(one) || one.kind === 'commit') !== false;
+    if (isPlain && spares.isInDemand && clock() - this.#abandonedAt < LINGER) return;
     spares.noteLeaving();
     this.close();
   }

@@ -184,3 +184,17 @@ test("while clients come and go, the greeting follows the server's defaults with
   assert.ok(proxied.proxy.spares.isInDemand);
   assert.equal(await greetsWithAutocommit(), false);
 });
+
+test('a schema change gets no time to end after its client has disconnected', async (t) => {
+  const holder = await proxied.open();
+  t.after(() => holder.close());
+  await holder.query('BEGIN; SELECT * FROM t');
+  await proxied.churn();
+  const client = await proxied.open();
+  const session = proxied.proxy.find(client.id) ?? assert.fail();
+  void client.query('ALTER TABLE t ADD never INT').catch(() => undefined);
+  await until('the statement runs', () => session.phase === 'running');
+  client.close();
+  // The proxy's clock stands still, so no time limit can end it.
+  await until('the session has ended', () => session.phase === 'closed');
+});

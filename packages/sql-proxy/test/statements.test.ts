@@ -156,8 +156,10 @@ test('a blocked schema change ends with its client, and can be cancelled in a pa
   const holder = await open(t);
   const leaver = await open(t);
   const cancelled = await open(t);
-  const isOn = async ({ threadId }: Connection, text: string): Promise<boolean> =>
-    (await proxied.running()).some(({ id, info }) => id === threadId && (info ?? '').includes(text));
+  // While clients come and go, the id in a greeting is the proxy's own.
+  const ids = new Map([leaver, cancelled].map((one) => [one, proxied.proxy.find(one.threadId)?.server?.id]));
+  const isOn = async (client: Connection, text: string): Promise<boolean> =>
+    (await proxied.running()).some(({ id, info }) => id === ids.get(client) && (info ?? '').includes(text));
   await holder.query('BEGIN');
   await holder.query('SELECT * FROM calls');
   leaver.query('ALTER TABLE calls ADD never INT').catch(() => undefined);
