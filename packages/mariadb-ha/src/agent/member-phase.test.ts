@@ -27,3 +27,9 @@ test('a standby passes its role on only to a replica that stays and can apply wr
 test('the topology does not change while a former primary still accepts writes', () => {
   assert.equal(allDesire('replication', [{ role: 'primary', wanted: 'replication' }]), false);
 });
+
+test('nor does it change while a member that has just started has yet to follow the present one', () => {
+  const started = { role: 'down', wanted: 'replication' } as const;
+  assert.equal(allDesire('replication', [{ ...started, topology: 'replication' }]), false);
+  assert.equal(allDesire('replication', [{ ...started, role: 'replica', topology: 'galera' }]), true);
+});

@@ -95,10 +95,15 @@ function pauseFor({ topology }: Generation, facts: PhaseFacts): number {
  * Returns whether all other members are configured for this topology too. An undefined state is a member that did not respond.
  * Galera members must also be synced, because a server that becomes read-only while another one joins can hang forever. A
  * former primary that has yet to learn of its successor would stay behind in the cluster, and acknowledge writes that are then lost.
+ * A member that has just started reports the desired topology until it has read the lease, and is about to join.
  */
 export function allDesire(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
   return others.every(
-    (state) => state?.wanted === topology && state.role !== 'primary' && state.galera?.isSynced !== false,
+    (state) =>
+      state?.wanted === topology &&
+      state.topology !== topology &&
+      state.role !== 'primary' &&
+      state.galera?.isSynced !== false,
   );
 }
 

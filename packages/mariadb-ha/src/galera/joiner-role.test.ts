@@ -119,3 +119,45 @@ test('the members behind one that never joins still go one at a time', async () 
   assert.equal(await at(20_000, JOINED, STOPPED, JOINING), 'wait');
   assert.equal(await at(21_000, JOINED, STOPPED, JOINED), 'join');
 });
+
+test('a joining server is killed when the other members have changed their topology', async () => {
+  const joining = Promise.withResolvers<void>();
+  let polls = 0;
+  let hasStarted = false;
+  let isKilled = false;
+  const joiner = new JoinerRole(
+    {
+      self: { id: 'z' },
+      others: [{ id: 'a' }],
+      order: ['a', 'z'],
+      fetchState: async () => {
+        if (!hasStarted) return { data: { hasData: true }, galera: JOINED };
+        polls += 1;
+        if (polls === 10) joining.resolve();
+        return { role: 'primary', topology: 'replication' };
+      },
+      withdrawn: async () => undefined,
+      server: {
+        position: async () => parsePosition(POSITION),
+        run: () => {
+          hasStarted = true;
+          return joining.promise;
+        },
+        process: {
+          isRunning: false,
+          describe: async () => ({ hasData: true }),
+          kill: () => {
+            isKilled = true;
+            joining.resolve();
+          },
+        },
+      },
+      keeper: { stretch: (ms: number) => ms },
+      clock: () => 1_000 * polls,
+      log: () => undefined,
+    } as unknown as GaleraDependencies,
+    (problem) => assert.fail(problem),
+  );
+  assert.equal(await joiner.begin(LEASE), undefined);
+  assert.equal(isKilled, true);
+});

@@ -300,8 +300,8 @@ async function killIfClusterGone(
   while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
     await sleep(JOIN_TIMING.poll, over.signal);
     const states = await Promise.all(others.map(fetchState));
-    // A member that does not respond may still be in the cluster.
-    if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();
+    // A member that does not respond may still be in the cluster. One that has changed its topology is not.
+    if (states.some((state) => state === undefined || state.galera?.isPart === true)) seenAt = clock();
   }
   if (over.signal.aborted) return false;
   log('kills its server: the cluster that it was joining is gone', 'warn');
