@@ -139,7 +139,7 @@ async function timePeers(
   files: number,
 ): Promise<ReadonlyMap<string, number>> {
   const { user, password } = testAccounts.migrator;
-  const url = `jdbc:mariadb://127.0.0.1:${server.port}/${testAccounts.database}`;
+  const url = `jdbc:mariadb://127.0.0.1:${server.port}/${testAccounts.database}?sslMode=disable`;
   const times = new Map<string, number>();
   for (const { name, command } of peers)
     times.set(name, await timeOnEmpty(server, command(url, user), { env: { MYSQL_PWD: password }, files }));
