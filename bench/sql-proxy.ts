@@ -148,7 +148,8 @@ export const sqlProxyBeside: Bench = {
           microsecondsOf(await sysbench(url, [...args, `--time=${SECONDS}`, 'run'])),
         ),
       );
-    return [...measurements, await compare('switchover', 'ms', 1.5, switchoverPause)];
+    if (ONLY.test('switchover')) measurements.push(await compare('switchover', 'ms', 1.5, switchoverPause));
+    return measurements;
   },
 };
 
