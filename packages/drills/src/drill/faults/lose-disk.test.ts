@@ -90,6 +90,18 @@ test('no disk is lost until the standby has been compared after a schema change'
   assert.deepEqual([lossesAtReads.slice(0, 4), world.losses], [[0, 0, 0, 0], 1]);
 });
 
+test('a schema change that the primary notices between two looks does not fail the drill', async () => {
+  const { world, prepare } = scene();
+  const { act } = await prepare();
+  const compared = world.lease;
+  const comparison = { unverified: ['b'], differences: [], skipped: [], repaired: [] };
+  let reads = 0;
+  Object.defineProperty(world, 'lease', {
+    get: () => ((reads += 1) === 2 ? { ...compared, comparison } : compared),
+  });
+  assert.doesNotMatch((await act()) ?? '', /^no disk was lost/);
+});
+
 test('the drill fails when the emptied member is still the primary', async () => {
   const { act } = await scene().prepare();
   assert.equal(await act(), 'no other member took over from a');

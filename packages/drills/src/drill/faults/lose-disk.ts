@@ -78,15 +78,20 @@ function whyNotRedundant({ database, lease }: Observed): string | undefined {
  */
 async function untilSettled(drilled: ActiveDrill): Promise<Observed> {
   const { lease, control, interrupted } = drilled;
-  const isSettled = async (): Promise<boolean> => {
-    const now = await lease();
-    if (isUnverified(now, now.standby?.id)) return false;
-    const members = (await databaseNow(drilled))?.members ?? [];
-    return !members.some(({ problem }) => isRecentConflict(problem));
+  const observe = async (): Promise<Observed> => {
+    const database = await databaseNow(drilled);
+    return { database, lease: await lease() };
   };
-  await pollUntil(isSettled, { interval: control.pace, timeout: SETTLE_TIMEOUT_MS, signal: interrupted });
+  // The primary notices a schema change only after a moment, so a second look could differ from the one that has settled.
+  const ifSettled = async (): Promise<Observed | undefined> => {
+    const now = await observe();
+    const hasConflict = now.database?.members?.some(({ problem }) => isRecentConflict(problem)) === true;
+    return hasConflict || isUnverified(now.lease, now.lease.standby?.id) ? undefined : now;
+  };
+  const limits = { interval: control.pace, timeout: SETTLE_TIMEOUT_MS, signal: interrupted };
+  const settled = await pollUntil(ifSettled, limits);
   if (interrupted.aborted) throw new Interrupted();
-  return { lease: await lease(), database: await databaseNow(drilled) };
+  return settled ?? observe();
 }
 
 async function untilRecloned(
