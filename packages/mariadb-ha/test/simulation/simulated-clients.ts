@@ -46,6 +46,8 @@ export class SimulatedClients {
   #opening = 0;
   #connections = 0;
   #restores = 0;
+  /** The last transaction of the latest restore. */
+  #restored: Transaction | undefined;
 
   constructor(context: ClientsContext) {
     const { time, random, agents, isQuiet } = context;
@@ -112,6 +114,7 @@ export class SimulatedClients {
 
   noteRestore(last: Transaction | undefined): void {
     this.latest = last;
+    this.#restored = last;
     this.#restores += 1;
   }
 
@@ -153,8 +156,8 @@ export class SimulatedClients {
         const before = this.latest;
         const restores = this.#restores;
         return (server, done) => {
-          // A restore takes back writes that were acknowledged while the statement waited.
-          const latest = restores === this.#restores ? before : this.latest;
+          // After a restore, a statement that has waited must see the restored data. Later writes came after it was sent.
+          const latest = restores === this.#restores ? before : this.#restored;
           if (!(server instanceof SimulatedMariadb)) return done();
           this.#time.after(1, () => act(server, done, latest), server.process);
         };

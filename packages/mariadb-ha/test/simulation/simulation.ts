@@ -434,7 +434,8 @@ class Simulation {
       return false;
     const [first = 0, ...others] = this.#agents.map(({ data }) => data.log.length);
     return (
-      this.#agents.every(({ server }) => server?.isAlive) &&
+      // A member that has found damage in its data must still re-clone.
+      this.#agents.every(({ server, data }) => server?.isAlive && data.relaxedRun?.damage === undefined) &&
       others.every((length) => Math.abs(length - first) < 20)
     );
   }
