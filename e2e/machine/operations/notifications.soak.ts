@@ -54,7 +54,10 @@ describe('notifications on a machine', { concurrency: true }, () => {
     await until('backups fail', WITHIN, async () => (await app.status()).backup?.state === 'failed');
     const beats = receiver.heartbeats;
     receiver.status = 200;
-    await until('the problem is told', WITHIN, async () => receiver.story.length > 0);
+    // A controller that dies before it has stored the receiver's answer must send the message again.
+    await until('the problem is told', WITHIN, async () =>
+      (await app.must('logs', 'controller')).stdout.includes('reported the beginning'),
+    );
     await app.killController();
     await app.run(['up', '--detach']);
     assert.match(

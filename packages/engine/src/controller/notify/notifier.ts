@@ -133,8 +133,8 @@ export class Notifier {
         const at = state.outbox.indexOf(message);
         for (const one of state.outbox.slice(0, at))
           log(`gave up reporting ${topicOf(one)}, which the receiver refuses`, 'warn');
-        log(`reported ${topicOf(message)}`, 'info');
         state = await this.#save({ ...state, outbox: state.outbox.slice(at + 1) });
+        log(`reported ${topicOf(message)}`, 'info');
       } else if (!maySkip()) break;
     }
     return state;
