@@ -125,7 +125,7 @@ describe('an application with volumes and encrypted backups in S3', () => {
       /volume uploads gets .* from the snapshots of \S+ and \S+\.\n[^]*stops cache[^]*add --yes/,
     );
     const { 'web-1': pid } = app.pids();
-    undo = undoOf(await must(app, 'restore', '--to', target, '--yes'));
+    undo = undoOf(await must(app, 'restore', '--to', target, '--yes', '--no-restart'));
     assert.deepEqual(await stateOf(app), RESTORED);
     assert.equal(app.pids()['web-1'], pid);
     assert.deepEqual(readdirSync(volumeFolder(app.state, 'uploads')), ['first', 'second']);

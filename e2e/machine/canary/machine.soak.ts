@@ -62,12 +62,15 @@ async function titlesDuring(site: Site, version: string, rollout?: object): Prom
   return [...new Set(visits.map(({ titles }) => titles.join(', ')))];
 }
 
-test('no browser mixes two versions during a canary, as browsers do without one', async () => {
+test('no browser goes back to the old version during a canary, as browsers do without one', async () => {
   await using site = await onMachine();
   assert.deepEqual(await titlesDuring(site, '2', { steps: [30, 60], hold: '4s' }), ['1 1, 2 2']);
-  const hasMissedScript = async (version: string): Promise<boolean> =>
-    /, \d,/.test((await titlesDuring(site, version)).join());
-  assert.ok((await hasMissedScript('3')) || (await hasMissedScript('4')) || (await hasMissedScript('5')));
+  const hasGoneBack = async (version: number): Promise<boolean> => {
+    const seen = await titlesDuring(site, String(version));
+    assert.doesNotMatch(seen.join(', '), /(?:^|, )\d(?:,|$)/, 'every page gets its script');
+    return seen.some((titles) => titles.includes(`${version} ${version}, ${version - 1} ${version - 1}`));
+  };
+  assert.ok((await hasGoneBack(3)) || (await hasGoneBack(4)) || (await hasGoneBack(5)));
 });
 
 test('without handoff only new sessions reach the canary, and an abort ends none of them', async () => {

@@ -1,5 +1,6 @@
 /** Tests odd folder names, other users, and state folders of other versions. */
 import assert from 'node:assert/strict';
+import { lstatSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -59,8 +60,9 @@ test('an application that is copied and moved while it runs keeps running, and i
   const port = await app.routerPort();
   const before = app.pids();
   await app.write('.holdfast/ledger/orders.checkpoint', 'app/orders\n');
-  const isSocket = (path: string): boolean => path.startsWith(app.state.sockets);
-  await cp(app.path, copy.path, { recursive: true, filter: (path) => !isSocket(path) });
+  const isCopied = (path: string): boolean =>
+    !path.startsWith(app.state.sockets) && lstatSync(path, { throwIfNoEntry: false })?.isSocket() === false;
+  await cp(app.path, copy.path, { recursive: true, filter: isCopied });
 
   assert.match((await copy.run(['status'])).stderr, /does not run here/);
   assert.equal((await copy.run(['migrate', 'status'])).code, 2, 'it has no database to ask yet');
