@@ -36,8 +36,8 @@ test('new code in the same folder gets a canary, which a command aborts', async 
   assert.deepEqual(notes.problems, []);
 });
 
-/** Returns the titles that each browser saw during a release, which name the versions of the page and of its script. */
-async function titlesDuring(site: Site, version: string, rollout?: object): Promise<string[]> {
+/** Returns the titles that each browser saw during some releases, which name the versions of the page and of its script. */
+async function titlesDuring(site: Site, ...releases: Parameters<Site['release']>[0][]): Promise<string[]> {
   // Under any other name than localhost, a browser sends no Sec-Fetch headers over HTTP.
   const args = ['--no-sandbox', '--host-resolver-rules=MAP * 127.0.0.1'];
   await using browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args });
@@ -54,23 +54,23 @@ async function titlesDuring(site: Site, version: string, rollout?: object): Prom
       }),
     );
   await load();
-  const over = new AbortController();
-  const released = site.release({ version, rollout }).finally(() => over.abort());
-  while (!over.signal.aborted) await load();
-  await exits(0, released);
-  await load();
+  for (const release of releases) {
+    const over = new AbortController();
+    const released = site.release(release).finally(() => over.abort());
+    while (!over.signal.aborted) await load();
+    await exits(0, released);
+    await load();
+  }
   return [...new Set(visits.map(({ titles }) => titles.join(', ')))];
 }
 
-test('no browser goes back to the old version during a canary, as browsers do without one', async () => {
+test('no browser mixes two versions or goes back during a canary, and none misses a script without one', async () => {
   await using site = await onMachine();
-  assert.deepEqual(await titlesDuring(site, '2', { steps: [30, 60], hold: '4s' }), ['1 1, 2 2']);
-  const hasGoneBack = async (version: number): Promise<boolean> => {
-    const seen = await titlesDuring(site, String(version));
-    assert.doesNotMatch(seen.join(', '), /(?:^|, )\d(?:,|$)/, 'every page gets its script');
-    return seen.some((titles) => titles.includes(`${version} ${version}, ${version - 1} ${version - 1}`));
-  };
-  assert.ok((await hasGoneBack(3)) || (await hasGoneBack(4)) || (await hasGoneBack(5)));
+  const rollout = { steps: [30, 60], hold: '4s' };
+  assert.deepEqual(await titlesDuring(site, { version: '2', rollout }), ['1 1, 2 2']);
+  // The way back is also the negative control: the titles must show it.
+  for (const titles of await titlesDuring(site, { version: '3' }, { version: '2' }))
+    assert.match(titles, /^2 2(?:, 3 3, 2 2)+$/);
 });
 
 test('without handoff only new sessions reach the canary, and an abort ends none of them', async () => {
