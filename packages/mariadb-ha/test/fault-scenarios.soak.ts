@@ -246,16 +246,21 @@ test('failovers and switchovers', (t) =>
         throw new Error('no connections');
       await unfinished.query('START TRANSACTION');
       await unfinished.query('INSERT INTO written VALUES (-1)');
-      const statement = long.query('SELECT SLEEP(600)').then(
-        () => 'made',
-        () => 'refused',
-      );
+      let isReading = true;
+      const ended = (): boolean => (isReading = false);
+      void long.query('SELECT SLEEP(600)').then(ended, ended);
       const { epoch, standby } = lease;
       await database.want(standby?.id ?? '');
       await database.changed(epoch);
-      assert.equal(await statement, 'refused');
+      await until('the idle connection is closed', () =>
+        idle.query('SELECT 1').then(
+          () => false,
+          () => true,
+        ),
+      );
       await assert.rejects(unfinished.query('COMMIT'));
-      await assert.rejects(idle.query('SELECT 1'));
+      assert.ok(isReading, 'the read goes on, on the former primary');
+      long.destroy();
       const next = await connected(database, (await database.healthy()).primary ?? '');
       const [rows] = await next.query('SELECT id FROM written WHERE id < 0');
       assert.deepEqual(rows, []);

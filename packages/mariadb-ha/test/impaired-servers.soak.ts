@@ -118,7 +118,7 @@ test('a primary without free connections stays ready, gets another standby, and 
     await migrator.query('ALTER TABLE app.late ADD made DATETIME(6) DEFAULT NOW(6)');
     await database.want(lease.standby?.id ?? '');
     await database.changed(epoch);
-    assert.match(database.logs(), /switches over/);
+    assert.match(database.logs(), /steps down in a switchover/);
     for (const connection of [migrator, spare]) connection?.destroy();
     await services[Symbol.asyncDispose]();
     database.start(former);

@@ -16,8 +16,8 @@ export interface Verb extends AsyncDisposable {
 
 const { PATH = '', TMPDIR = tmpdir(), NODE_COMPILE_CACHE = '' } = process.env;
 
-/** Runs from the sources, so that a preloaded module can patch them. */
-const sources = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
+/** A preloaded module can patch only the sources. `bin/holdfast.js` would run the bundle, which has its own copy of them. */
+const sources = fileURLToPath(new URL('../../cli/src/program.ts', import.meta.url));
 
 interface StartedHow {
   /** A module that is loaded first. */
