@@ -65,22 +65,16 @@ export function falseAlarms(): void {
       `--namespace=${CONTROLLER_NAMESPACE}`,
       '--output=jsonpath={..podIP}',
     ]);
-    const firewall = (action: string): Promise<void> =>
-      cluster.enter(Number(WORKER.at(-1)), [
-        'iptables',
-        action,
-        'FORWARD',
-        '-s',
-        addresses.replaceAll(' ', ','),
-        '-j',
-        'DROP',
-      ]);
+    const firewall = (commands: string): Promise<void> =>
+      cluster.enter(Number(WORKER.at(-1)), ['nft', commands]);
     const isReported = (text: string): boolean =>
       text.includes(`node ${WORKER}: the controller's probes are blocked`);
     {
       await using block = new AsyncDisposableStack();
-      await firewall('-I');
-      block.defer(() => firewall('-D'));
+      await firewall(`add table ip probes
+        add chain ip probes forward { type filter hook forward priority 0; }
+        add rule ip probes forward ip saddr { ${addresses.replaceAll(' ', ', ')} } drop`);
+      block.defer(() => firewall('delete table ip probes'));
       await delay(BLOCKED_SECONDS * 1_000);
       assert.deepEqual(await loss.stayingPods(), before);
       await loss.untilStatus('status reports the probes', isReported);
