@@ -33,7 +33,7 @@ const killServer: Fault = async (database, { primary }) =>
   void process.kill(database.serverOf(primary ?? ''), 'SIGKILL');
 
 /** The standby applies nothing for a while, then the primary dies. */
-const killWhileBehind: Fault = async (database, lease) => {
+const killWhileBehind: Fault = async (database, lease, isBroken) => {
   const url = database.url(lease.standby?.id ?? '', 'holdfast-migrator');
   let standby: Connection | undefined;
   await until(
@@ -49,7 +49,9 @@ const killWhileBehind: Fault = async (database, lease) => {
       return sequenceOf(received) - sequenceOf(gtid) > BEHIND;
     },
   );
-  const said = (): number => database.logs().split(/applies its relay log|takes over/).length;
+  // The broken standby does not wait. Released any earlier, its server could still apply everything before the agent stops it.
+  const step = isBroken ? /accepts writes/ : /applies its relay log|takes over/;
+  const said = (): number => database.logs().split(step).length;
   const before = said();
   await killServer(database, lease);
   await until(
